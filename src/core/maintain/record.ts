@@ -29,6 +29,7 @@ export interface RunOptions {
   readonly settleEveryNode?: boolean
   readonly soak?: string
   readonly recoveryTimeout?: string
+  readonly askTimeout?: string
   /**
    * How many times each of these options was given. Their commands are not stored, so the user has to give as many
    * again to resume the run.

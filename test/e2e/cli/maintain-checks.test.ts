@@ -64,6 +64,14 @@ describe.concurrent('the checks of kobe node maintain', { timeout: 300_000 }, ()
     expect(resumed.output()).toContain('Judged by readiness and --healthy-if, --next-if.')
   })
 
+  test('a resume keeps --ask-timeout', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.write('check', CHECK)
+    world.script('worker-1', 'echo HEALTH_WARN >ceph.red')
+    await expectEnd(world.maintain("--next-if './check ceph' --recovery-timeout 8s --ask-timeout 3s"), 9, 'HEALTH_WARN')
+    await expectEnd(world.maintain("--resume --next-if 'sleep 20'"), 9, 'ended at --ask-timeout')
+  })
+
   test('a resume without them says that it judged by readiness alone', async () => {
     await using world = await startMaintainWorld(cli)
     world.write('check', CHECK)

@@ -4,7 +4,6 @@
  */
 
 import type { Node } from '../../../../api/builtin/node.ts'
-import { parseDuration } from '../../../../api/duration.ts'
 import { plural } from '../../../../base/plural.ts'
 import { describeEnding } from '../../../../core/maintain/checks.ts'
 import { playbookLimit, reachesNode } from '../../../../core/maintain/playbook.ts'
@@ -13,9 +12,14 @@ import type { CommandValues } from '../../../../core/maintain/targets.ts'
 import { valuesOf } from '../../../../core/maintain/targets.ts'
 import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import { mapConcurrently } from '../../../../kube/map-concurrently.ts'
+import type { RunStore } from '../../../../operator/maintain/run-store.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { runWithOutput } from './node-command.ts'
+import { askTimeoutMs } from './request.ts'
 import type { Session } from './session.ts'
+
+type AskingSession = Session & { readonly store: RunStore }
+
 import { isText, refusal } from './session.ts'
 
 const AT_A_TIME = 4
@@ -39,12 +43,12 @@ export interface SkippedNode {
  * further node is started, because each one could take the whole timeout.
  */
 async function askEach(
-  { context, request }: Session,
+  { context, request, store }: AskingSession,
   command: readonly string[],
   nodes: readonly Node[],
   refuses: (answer: Answer) => boolean,
 ): Promise<Answer[]> {
-  const task = { command, timeoutMs: parseDuration(request.askTimeout) ?? 0, signal: context.signal }
+  const task = { command, timeoutMs: askTimeoutMs(store.record.options), signal: context.signal }
   let isRefused = false
   const all = nodes.map((node) => valuesOf(node, request.verb === 'retire'))
   const answers = await mapConcurrently(all, AT_A_TIME, async (values): Promise<Answer[]> => {
@@ -82,7 +86,7 @@ export function warnOfShellSyntax({ output }: CommandContext, option: string, co
  * @throws UserError if the command ends with anything but exit code 0 or 1.
  */
 export async function askOnlyIf(
-  session: Session,
+  session: AskingSession,
   onlyIf: readonly string[],
   nodes: readonly Node[],
 ): Promise<SkippedNode[]> {
@@ -105,7 +109,7 @@ export async function askOnlyIf(
  * Checks that an `ansible-playbook` command has a play for each of the nodes. Other commands are not checked.
  * @throws UserError if the playbook would skip one of the nodes.
  */
-export async function requirePlaysFor(session: Session, nodes: readonly Node[]): Promise<void> {
+export async function requirePlaysFor(session: AskingSession, nodes: readonly Node[]): Promise<void> {
   const { command, checksHosts } = session.request
   const limit = playbookLimit(command)
   if (limit === undefined || !checksHosts || nodes.length === 0) return

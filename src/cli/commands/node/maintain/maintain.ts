@@ -77,7 +77,7 @@ export async function runRequest(
     const stored = await readRun(cluster.client)
     refuseOtherCommand(request, stored)
     if (request.mode === 'abort') return await abortRun(session, stored)
-    return await planAndRun(session, stored, new RunChecks(session, clusterVariables(choice, cluster)))
+    return await planAndRun(session, stored, choice)
   } catch (error) {
     if (!lock.wasAcquired) signal.throwIfAborted()
     throw clusterError(cluster, error, GRANT_RIGHTS)
@@ -106,11 +106,12 @@ async function requireRights({ cluster, context: { signal } }: Session): Promise
   })
 }
 
-async function planAndRun(session: Session, stored: StoredRun | undefined, checks: RunChecks): Promise<ExitCode> {
+async function planAndRun(session: Session, stored: StoredRun | undefined, choice: ClusterChoice): Promise<ExitCode> {
   const { context, request, cluster, lock } = session
   const nodes = await listNodes(cluster.client)
   const record = request.mode === 'start' ? newRecord(request, stored, nodes) : recordToResume(request, stored, nodes)
   const store = new RunStore(cluster.client, lock, record, stored)
+  const checks = new RunChecks(session, record.options, clusterVariables(choice, cluster))
   const ending = new AbortController()
   const task = {
     command: request.command,

@@ -1,5 +1,6 @@
 /** Reads the command line of `kobe node maintain` or `kobe node retire`. */
 
+import { parseDuration } from '../../../../api/duration.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { splitWords } from '../../../../base/split-words.ts'
 import type { RunCheck } from '../../../../core/maintain/checks.ts'
@@ -36,7 +37,6 @@ export interface MaintainRequest extends Resumption {
   readonly checks: readonly RunCheck[]
   /** True with `--without-checks`, which lets a resume have fewer checks than the original run. */
   readonly dropsChecks: boolean
-  readonly askTimeout: string
   readonly checksHosts: boolean
   /** The time of `--until`, in epoch milliseconds. It applies only to this process; a later resume does not inherit it. */
   readonly until: number | undefined
@@ -46,6 +46,9 @@ export interface MaintainRequest extends Resumption {
   readonly isDryRun: boolean
   readonly isConfirmed: boolean
 }
+
+/** Returns how long each call of `--only-if`, of a check, and of the check of a playbook's hosts may take. */
+export const askTimeoutMs = ({ askTimeout = ASK_TIMEOUT }: RunOptions): number => parseDuration(askTimeout) ?? 0
 
 const SELECTORS = ['group', 'node', 'zone', 'label', 'ifCondition', 'ifAnnotation'] as const
 
@@ -167,7 +170,6 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     onlyIf: onlyIfOf(input),
     checks: checksOf(input),
     dropsChecks: flag('withoutChecks') === true,
-    askTimeout: durationText(input, 'askTimeout') ?? ASK_TIMEOUT,
     checksHosts: !flag('skipHostCheck'),
     until: parseUntil(stringOption(input, 'until'), Date.now()),
     hasSelectors: firstGiven(input, SELECTORS) !== undefined,
@@ -185,6 +187,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       soak: durationOrZero(input, 'soak'),
       checks: countChecks(input),
       recoveryTimeout: durationText(input, 'recoveryTimeout'),
+      askTimeout: durationText(input, 'askTimeout'),
       settleEveryNode: flag('settleEveryNode'),
       drainTimeout: durationText(input, 'drainTimeout'),
       settleTime: durationOrZero(input, 'settleTime'),

@@ -5,15 +5,15 @@
 
 import { basename } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
-import { parseDuration } from '../../../../api/duration.ts'
 import { describeEnding, judgesOneNode, type RunCheck } from '../../../../core/maintain/checks.ts'
-import type { CommandOutcome } from '../../../../core/maintain/record.ts'
+import type { CommandOutcome, RunOptions } from '../../../../core/maintain/record.ts'
 import { valuesOf } from '../../../../core/maintain/targets.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import type { RunnerChecks } from '../../../../operator/maintain/operation-runner.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { runWithOutput } from './node-command.ts'
+import { askTimeoutMs } from './request.ts'
 import { isText, refusal, type Session } from './session.ts'
 
 interface CheckResult {
@@ -41,9 +41,9 @@ export class RunChecks implements RunnerChecks {
   readonly #calls = new Set<Promise<unknown>>()
 
   /** `env` has the environment variables that tell the checks which cluster the run works on. */
-  constructor({ context, request }: Session, env: Readonly<Record<string, string>>) {
+  constructor({ context, request }: Session, options: RunOptions, env: Readonly<Record<string, string>>) {
     this.all = request.checks
-    this.timeoutMs = parseDuration(request.askTimeout) ?? 0
+    this.timeoutMs = askTimeoutMs(options)
     this.#context = context
     this.#env = env
   }
