@@ -62,7 +62,7 @@ spec:
                       maxLength: 1024
                       type: string
                     claims:
-                      description: The requester's claims that the AccessPolicy matches on, used to find the rule again after a policy change. Omit it in a lease created with kubectl.
+                      description: The requester's token claims, kept so that Kobe can match them again after the AccessPolicy changes. Omit this field if you create the lease with kubectl.
                       x-kubernetes-list-type: atomic
                       maxItems: 16
                       type: array
@@ -324,7 +324,7 @@ spec:
                       type: string
                       enum:
                         - VerifiedDestroy
-                      description: Set if the destruction of the instance has to be proven.
+                      description: Set if Kobe must confirm that the instance is fully deleted.
                   required:
                     - bindingId
                     - lease
@@ -341,7 +341,7 @@ spec:
                   format: date-time
                   type: string
                 lastHeartbeat:
-                  description: Time of the last heartbeat. With `idleTimeout`, use of the cluster also counts as a heartbeat, and is recorded at most four times per timeout.
+                  description: Time of the last heartbeat. With `idleTimeout`, using the cluster also counts as a heartbeat.
                   format: date-time
                   type: string
                 job:
@@ -525,7 +525,7 @@ spec:
                           - result
                       default: []
                     retryCount:
-                      description: Retries since the quarantine began. Automatic retries that fail are not counted.
+                      description: How often the cleanup of the quarantined member was retried, not counting failed automatic retries.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -538,7 +538,7 @@ spec:
                         - quarantined
                       description: Whether everything is proven to be gone.
                     abandoned:
-                      description: Set if the cleanup was given up without proof. The receipt is then final.
+                      description: Set if the cleanup was given up before Kobe could confirm that everything is gone.
                       type: object
                       properties:
                         at:

@@ -115,7 +115,7 @@ spec:
                     maxLength: 63
                     type: string
                 overrides:
-                  description: Safety rules that this operation turns off. The preview and an Event name each one. Forcing a drain does not turn these rules off.
+                  description: Safety rules that this operation turns off. The preview and an Event name each one. A forced drain still obeys these rules.
                   type: object
                   properties:
                     acceptDamage:
@@ -125,7 +125,7 @@ spec:
                       description: Evict pods even if they fit on no node.
                       type: boolean
                     allowPendingPods:
-                      description: Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+                      description: Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
                       type: boolean
                     allowTaints:
                       description: Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
@@ -223,12 +223,12 @@ spec:
                   format: date-time
                   type: string
                 supersededBy:
-                  description: Name of the operation that takes over. This one finishes the nodes in progress and ends as Superseded.
+                  description: The operation that takes over. The old operation finishes its nodes in progress and ends as Superseded.
                   minLength: 1
                   maxLength: 253
                   type: string
                 settingsStored:
-                  description: While false, the operation locks the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
+                  description: If false, the operation locks the cluster but changes no node yet. The requester stores the new settings in the ManagedCluster, and then sets this field to true.
                   type: boolean
                   default: true
                 cancel:
@@ -594,7 +594,7 @@ spec:
                         maxLength: 512
                         type: string
                       summary:
-                        description: A short form of `message` for a drain, which names no pods or causes.
+                        description: "During a drain: a short form of `message`, without pod names or causes."
                         maxLength: 512
                         type: string
                       podsLeft:
@@ -650,7 +650,7 @@ spec:
                         - WaitingForJobs
                         - Paused
                         - Frozen
-                      description: "`Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it."
+                      description: "`Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster."
                     cause:
                       description: What the operation waits for.
                       maxLength: 4096
@@ -664,7 +664,7 @@ spec:
                     - cause
                     - since
                 gaps:
-                  description: Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+                  description: "Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority."
                   type: object
                   properties:
                     items:
@@ -816,7 +816,7 @@ spec:
                       maxLength: 4096
                       type: string
                     cause:
-                      description: "Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`."
+                      description: Why the operation did not succeed.
                       maxLength: 4096
                       type: string
                     headline:
@@ -824,7 +824,7 @@ spec:
                       maxLength: 4096
                       type: string
                     judgedBy:
-                      description: The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+                      description: The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array

@@ -46,9 +46,9 @@ A ManagedCluster chooses its provider with \`spec.provider.type\`.
 ${rows(PROVIDERS, (entry) => [entry.summary, implemented(entry)])}
 
 ## Types that the operator cannot run
-The host refuses them, and the error lists the types that work. The rule is part of the CRDs that the operator installs, on
-Kubernetes 1.30 or later. The files in \`deploy/crds\` accept every type. An object that is stored with such a type is \`Stalled\`
-with reason \`Unsupported\`; you can still edit or delete it.
+On Kubernetes 1.30 or later, the host cluster refuses a pool or cluster with a type that the operator cannot run, and the error lists the
+types that work. That check needs the CRDs that the operator installs, because the files in \`deploy/crds\` accept every type. If an object
+with such a type is stored anyway, it reports the condition \`Stalled\` with the reason \`Unsupported\`. You can still edit or delete it.
 
 ## Readiness gates
 A ClusterPool lists its gates in \`spec.readinessGates\`. Each gate needs the member's \`api\`, real or simulated \`workloads\`, or real

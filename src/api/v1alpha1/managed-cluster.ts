@@ -197,7 +197,7 @@ const ManagedClusterSpecSchema = withRules(
     pace: defaulted(PaceSchema, {}),
     order: defaulted(
       list(
-        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. An entry can also be a pod label, as `label=value`: nodes that run such a pod go last in their group, in the order of these entries.',
+        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. An entry can also be a pod label, as `label=value`: nodes that run such a pod go last in their group, in the order of these entries. If a node matches several labels, the last one counts.',
         name('A type, the name of a group, or a pod label.', { maxLength: 128 }),
         { maxItems: 64 },
       ),

@@ -623,7 +623,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * The result of the job that used the lease. The pool's history counts these results for each revision.
+       * The result of the job that used the lease. `kobe pool history` shows the totals for each version of the pool's template.
        */
       job?: 'passed' | 'failed'
       /**
@@ -648,7 +648,7 @@ export interface Operations {
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
       /**
-       * The result of the job that used the lease. The pool's history counts these results for each revision.
+       * The result of the job that used the lease. `kobe pool history` shows the totals for each version of the pool's template.
        */
       job?: 'passed' | 'failed'
     }
@@ -1327,7 +1327,7 @@ export interface Operations {
           how?: string
         }[]
         /**
-         * Retries since the quarantine began. Automatic retries that fail are not counted.
+         * How often the cleanup of the quarantined member was retried, not counting failed automatic retries.
          */
         retryCount: number
         /**
@@ -1335,7 +1335,7 @@ export interface Operations {
          */
         outcome: 'verified' | 'quarantined'
         /**
-         * Set if the cleanup was given up without proof. The receipt is then final.
+         * Set if the cleanup was given up before Kobe could confirm that everything is gone.
          */
         abandoned?: {
           /**
@@ -2325,7 +2325,7 @@ export interface Operations {
        */
       revision?: number
       /**
-       * Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.
+       * Digest of the template and its BootstrapConfigs. Restarting the pool or upgrading Kobe does not change it.
        */
       template?: string
       /**
@@ -2464,7 +2464,7 @@ export interface Operations {
        */
       createdAt: string
       /**
-       * What made the change.
+       * What caused the revision. `Kobe` means a change in the operator, not in the pool.
        */
       source: 'Initial' | 'Spec' | 'BootstrapConfig' | 'Restart' | 'Kobe'
       /**
@@ -2474,7 +2474,7 @@ export interface Operations {
        */
       changes: string[]
       /**
-       * Set if the revision changed the Kubernetes version. No other value of a template is recorded.
+       * Set if the revision changed the Kubernetes version.
        */
       version?: {
         /**
@@ -2487,11 +2487,11 @@ export interface Operations {
         to: string
       }
       /**
-       * Spec hash of the members built from the revision.
+       * Digest of what the revision builds members from.
        */
       specHash: string
       /**
-       * Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.
+       * Digest of the template and its BootstrapConfigs. Restarting the pool or upgrading Kobe does not change it.
        */
       template: string
       /**
@@ -2499,7 +2499,7 @@ export interface Operations {
        */
       gates?: string
       /**
-       * The value that `status.restart` has with this revision.
+       * The value of the counter `status.restart` in this revision.
        */
       restart?: number
       /**
@@ -2511,7 +2511,7 @@ export interface Operations {
        */
       worked?: boolean
       /**
-       * Whether the revision was undone. If so, its idle members are not leased.
+       * Whether `kobe pool undo` reverted the revision. Leases get no members of such a revision.
        */
       undone?: boolean
       /**
@@ -2555,7 +2555,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * The `digest` of the preview that was shown. If the pool has changed since, nothing is done.
+       * The `digest` from the preview route. If the pool has changed since that preview, the request does nothing.
        */
       planDigest?: string
     }
@@ -2631,7 +2631,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * The `digest` of the preview that was shown. If the pool has changed since, nothing is done.
+       * The `digest` from the preview route. If the pool has changed since that preview, the request does nothing.
        */
       planDigest?: string
     }
@@ -2737,17 +2737,17 @@ export interface Operations {
     }
     query?: {
       /**
-       * The `digest` of the preview that was shown. If the pool has changed since, nothing is done.
+       * The `digest` from the preview route. If the pool has changed since that preview, the request does nothing.
        */
       planDigest?: string
     }
     body: {
       /**
-       * The revision that the pool uses in place of its spec. The default is the last revision that worked and differs from the current one. Without `to`, a pool that is already pinned stays as it is.
+       * The earlier revision from which the pool builds members instead of its spec. Default: the last working revision that differs from the current one. Repeating an undo without `to` changes nothing.
        */
       to?: number
       /**
-       * End the pin, so that the pool follows its spec again.
+       * Cancel the undo, so that the pool builds members from its spec again.
        */
       clear?: boolean
     }
@@ -3318,7 +3318,7 @@ export interface Operations {
            */
           message?: string
           /**
-           * When `result` last changed, or when the current leader first reported it.
+           * When `result` last changed. A change of the operator's leader resets this time.
            */
           since: string
         }[]
@@ -3823,7 +3823,7 @@ export interface Operations {
          */
         message?: string
         /**
-         * When `result` last changed, or when the current leader first reported it.
+         * When `result` last changed. A change of the operator's leader resets this time.
          */
         since: string
       }[]
@@ -4141,7 +4141,7 @@ export interface Operations {
          */
         message?: string
         /**
-         * When `result` last changed, or when the current leader first reported it.
+         * When `result` last changed. A change of the operator's leader resets this time.
          */
         since: string
       }[]
@@ -4533,7 +4533,7 @@ export interface Operations {
          */
         message?: string
         /**
-         * When `result` last changed, or when the current leader first reported it.
+         * When `result` last changed. A change of the operator's leader resets this time.
          */
         since: string
       }[]
@@ -5038,7 +5038,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+         * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
          */
         allowPendingPods?: boolean
         /**
@@ -5657,7 +5657,7 @@ export interface Operations {
          */
         message?: string
         /**
-         * When `result` last changed, or when the current leader first reported it.
+         * When `result` last changed. A change of the operator's leader resets this time.
          */
         since: string
       }[]
@@ -5986,7 +5986,7 @@ export interface Operations {
          */
         message?: string
         /**
-         * When `result` last changed, or when the current leader first reported it.
+         * When `result` last changed. A change of the operator's leader resets this time.
          */
         since: string
       }[]
@@ -6101,7 +6101,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+         * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
          */
         allowPendingPods?: boolean
         /**
@@ -6188,7 +6188,7 @@ export interface Operations {
        */
       allowLastWorker?: boolean
       /**
-       * The `digest` of the plan that was shown. If the plan has changed since, nothing starts.
+       * The `digest` from the preview route. If the plan has changed since that preview, nothing starts.
        */
       planDigest?: string
       /**
@@ -6265,7 +6265,7 @@ export interface Operations {
        */
       hold?: {
         /**
-         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
@@ -6278,7 +6278,7 @@ export interface Operations {
         since: string
       }
       /**
-       * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+       * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
        */
       gaps?: {
         /**
@@ -6390,7 +6390,7 @@ export interface Operations {
          */
         summary: string
         /**
-         * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
+         * Why the operation did not succeed.
          */
         cause?: string
         /**
@@ -6398,7 +6398,7 @@ export interface Operations {
          */
         headline?: string
         /**
-         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+         * The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
          *
          * @maxItems 50
          *
@@ -6671,7 +6671,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+         * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
          */
         allowPendingPods?: boolean
         /**
@@ -6776,7 +6776,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+         * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
          */
         allowPendingPods?: boolean
         /**
@@ -6863,7 +6863,7 @@ export interface Operations {
        */
       allowLastWorker?: boolean
       /**
-       * The `digest` of the plan that was shown. If the plan has changed since, nothing starts.
+       * The `digest` from the preview route. If the plan has changed since that preview, nothing starts.
        */
       planDigest?: string
       /**
@@ -7403,7 +7403,7 @@ export interface Operations {
          */
         message?: string
         /**
-         * When `result` last changed, or when the current leader first reported it.
+         * When `result` last changed. A change of the operator's leader resets this time.
          */
         since: string
       }[]
@@ -7723,7 +7723,7 @@ export interface Operations {
          */
         message?: string
         /**
-         * When `result` last changed, or when the current leader first reported it.
+         * When `result` last changed. A change of the operator's leader resets this time.
          */
         since: string
       }[]
@@ -7906,7 +7906,7 @@ export interface Operations {
          */
         hold?: {
           /**
-           * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+           * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
            */
           kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
           /**
@@ -7919,7 +7919,7 @@ export interface Operations {
           since: string
         }
         /**
-         * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+         * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
          */
         gaps?: {
           /**
@@ -8031,7 +8031,7 @@ export interface Operations {
            */
           summary: string
           /**
-           * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
+           * Why the operation did not succeed.
            */
           cause?: string
           /**
@@ -8039,7 +8039,7 @@ export interface Operations {
            */
           headline?: string
           /**
-           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+           * The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
            *
            * @maxItems 50
            *
@@ -8312,7 +8312,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+           * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
            */
           allowPendingPods?: boolean
           /**
@@ -8483,7 +8483,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+         * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
          */
         allowPendingPods?: boolean
         /**
@@ -8581,7 +8581,7 @@ export interface Operations {
        */
       nodes?: string[]
       /**
-       * The `digest` of the plan that was shown. If the plan has changed since, nothing starts.
+       * The `digest` from the preview route. If the plan has changed since that preview, nothing starts.
        */
       planDigest?: string
       /**
@@ -8658,7 +8658,7 @@ export interface Operations {
        */
       hold?: {
         /**
-         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
@@ -8671,7 +8671,7 @@ export interface Operations {
         since: string
       }
       /**
-       * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+       * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
        */
       gaps?: {
         /**
@@ -8783,7 +8783,7 @@ export interface Operations {
          */
         summary: string
         /**
-         * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
+         * Why the operation did not succeed.
          */
         cause?: string
         /**
@@ -8791,7 +8791,7 @@ export interface Operations {
          */
         headline?: string
         /**
-         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+         * The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
          *
          * @maxItems 50
          *
@@ -9064,7 +9064,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+         * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
          */
         allowPendingPods?: boolean
         /**
@@ -9214,7 +9214,7 @@ export interface Operations {
        */
       hold?: {
         /**
-         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
@@ -9227,7 +9227,7 @@ export interface Operations {
         since: string
       }
       /**
-       * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+       * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
        */
       gaps?: {
         /**
@@ -9339,7 +9339,7 @@ export interface Operations {
          */
         summary: string
         /**
-         * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
+         * Why the operation did not succeed.
          */
         cause?: string
         /**
@@ -9347,7 +9347,7 @@ export interface Operations {
          */
         headline?: string
         /**
-         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+         * The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
          *
          * @maxItems 50
          *
@@ -9620,7 +9620,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+         * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
          */
         allowPendingPods?: boolean
         /**
@@ -9768,7 +9768,7 @@ export interface Operations {
          */
         hold?: {
           /**
-           * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+           * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
            */
           kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
           /**
@@ -9781,7 +9781,7 @@ export interface Operations {
           since: string
         }
         /**
-         * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+         * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
          */
         gaps?: {
           /**
@@ -9893,7 +9893,7 @@ export interface Operations {
            */
           summary: string
           /**
-           * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
+           * Why the operation did not succeed.
            */
           cause?: string
           /**
@@ -9901,7 +9901,7 @@ export interface Operations {
            */
           headline?: string
           /**
-           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+           * The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
            *
            * @maxItems 50
            *
@@ -10174,7 +10174,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+           * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
            */
           allowPendingPods?: boolean
           /**
@@ -10350,7 +10350,7 @@ export interface Operations {
          */
         hold?: {
           /**
-           * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+           * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
            */
           kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
           /**
@@ -10363,7 +10363,7 @@ export interface Operations {
           since: string
         }
         /**
-         * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+         * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
          */
         gaps?: {
           /**
@@ -10475,7 +10475,7 @@ export interface Operations {
            */
           summary: string
           /**
-           * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
+           * Why the operation did not succeed.
            */
           cause?: string
           /**
@@ -10483,7 +10483,7 @@ export interface Operations {
            */
           headline?: string
           /**
-           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+           * The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
            *
            * @maxItems 50
            *
@@ -10756,7 +10756,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+           * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
            */
           allowPendingPods?: boolean
           /**
@@ -10912,7 +10912,7 @@ export interface Operations {
        */
       holds: {
         /**
-         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
@@ -11042,7 +11042,7 @@ export interface Operations {
        */
       hold?: {
         /**
-         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
@@ -11055,7 +11055,7 @@ export interface Operations {
         since: string
       }
       /**
-       * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+       * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
        */
       gaps?: {
         /**
@@ -11167,7 +11167,7 @@ export interface Operations {
          */
         summary: string
         /**
-         * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
+         * Why the operation did not succeed.
          */
         cause?: string
         /**
@@ -11175,7 +11175,7 @@ export interface Operations {
          */
         headline?: string
         /**
-         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+         * The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
          *
          * @maxItems 50
          *
@@ -11448,7 +11448,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+         * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
          */
         allowPendingPods?: boolean
         /**
@@ -12569,7 +12569,7 @@ export interface Operations {
            */
           message?: string
           /**
-           * When `result` last changed, or when the current leader first reported it.
+           * When `result` last changed. A change of the operator's leader resets this time.
            */
           since: string
         }[]
@@ -12716,7 +12716,7 @@ export interface Operations {
          */
         hold?: {
           /**
-           * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
+           * `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.
            */
           kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
           /**
@@ -12729,7 +12729,7 @@ export interface Operations {
           since: string
         }
         /**
-         * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
+         * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
          */
         gaps?: {
           /**
@@ -12841,7 +12841,7 @@ export interface Operations {
            */
           summary: string
           /**
-           * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
+           * Why the operation did not succeed.
            */
           cause?: string
           /**
@@ -12849,7 +12849,7 @@ export interface Operations {
            */
           headline?: string
           /**
-           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
+           * The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.
            *
            * @maxItems 50
            *
@@ -13118,7 +13118,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+           * Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.
            */
           allowPendingPods?: boolean
           /**

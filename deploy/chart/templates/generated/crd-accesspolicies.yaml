@@ -97,7 +97,7 @@ spec:
                           default:
                             - RS256
                         clientId:
-                          description: ID of the public client with which `kobe login` and the web page log in. If several policies set it, users are offered only the first policy's login.
+                          description: ID of the public client with which `kobe login` and the web page log in. If several policies set `clientId`, only the first policy's is used.
                           minLength: 1
                           type: string
                         scopes:
@@ -110,7 +110,7 @@ spec:
                             minLength: 1
                             type: string
                         pageClientId:
-                          description: "ID of a separate client for the web page, so that a logout there never ends `kobe login`. List this ID in `audience` too. Default: `clientId`."
+                          description: "ID of a separate client for the web page, so that logging out of the page does not log out the CLI. List this ID in `audience` too. Default: `clientId`."
                           minLength: 1
                           type: string
                         pageScopes:
@@ -154,7 +154,7 @@ spec:
                             type: string
                           default: []
                         requireSignedBody:
-                          description: "If true, a request to create or extend a lease must sign its body. The client of the Rust Kobe, `kobectl`, does not, so it is then refused. Other requests always need a signed body. Default: false."
+                          description: "If true, a request to create or extend a lease must sign its body. Kobe then refuses the older client `kobectl`, which signs no bodies. Other requests always need a signed body. Default: false."
                           type: boolean
                       required:
                         - authorizedKeys
@@ -194,7 +194,7 @@ spec:
                       required:
                         - secretRef
                 identity:
-                  description: Template for a requester's identity, in which `{claim}` stands for the value of that claim. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; an SSH key has `{fingerprint}`, also as `{sub}`, and `{comment}`; an OIDC token has its own claims.
+                  description: Template for a requester's identity, in which `{claim}` stands for the value of that claim. For a static token, `{sub}` is the policy's name. A ServiceAccount also offers `{namespace}`, `{name}` and `{uid}`. An SSH key offers `{fingerprint}` (same as `{sub}`) and `{comment}`.
                   minLength: 1
                   type: string
                   default: "{sub}"
@@ -261,7 +261,7 @@ spec:
                         type: integer
                         default: 2
                       quarantine:
-                        description: "Permissions on the members of `pools` that are quarantined because their cleanup could not be proven. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: remove a member without proof of its cleanup. Default: none."
+                        description: "Permissions on quarantined members of `pools`, whose deletion Kobe could not confirm. `view`: list them. `retry`: repeat the cleanup. `release`: remove the member anyway. `retry` and `release` also need `view`. Default: none."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:

@@ -159,7 +159,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -281,7 +281,7 @@ spec:
                           minLength: 1
                           type: string
                         infrastructurePlural:
-                          description: Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.
+                          description: Plural resource name of `infrastructureKind`, as its CRD defines it.
                           minLength: 1
                           type: string
                         infrastructureSpec:
@@ -342,7 +342,7 @@ spec:
                           minLength: 1
                           type: string
                         syncers:
-                          description: "Not implemented: pods, what they refer to, Services and disruption budgets are always copied, and Ingresses with `ingress`. Kinds that are copied to the host cluster."
+                          description: "Not implemented: you cannot choose which kinds of objects Kobe copies to the host cluster. Kinds that are copied to the host cluster."
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -374,7 +374,7 @@ spec:
                           type: object
                           properties:
                             controllers:
-                              description: Controllers to run. The default list means all controllers. Kobe always adds those that its pod syncer needs, and disables those that the syncer replaces.
+                              description: Controllers to run. If you keep the default list, all controllers run. Kobe turns some controllers on or off regardless, so that pods can run on the host.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -423,21 +423,21 @@ spec:
                           type: string
                           default: 512Mi
                         serviceCidr:
-                          description: "The Service range of the member, which must contain that of the host. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                          description: "The member's range of Service addresses, which must contain the host's range. Default: the host's ServiceCIDR (Kubernetes 1.33 or later)."
                           minLength: 1
                           pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                           type: string
                         guests:
-                          description: How the pods of a guest, the cluster that a member serves, run on the host.
+                          description: How the pods that users create in a member (the guest cluster) run on the host.
                           type: object
                           properties:
                             nodeSelector:
                               type: object
-                              description: "Labels of the host nodes that guests see and run on. Default: all nodes."
+                              description: "Labels of the host nodes that a member sees and runs its pods on. Default: all nodes."
                               additionalProperties:
                                 type: string
                             tolerations:
-                              description: Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.
+                              description: Tolerations added to every pod on the host. A pod's own tolerations are ignored, except for `not-ready` and `unreachable`.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -490,14 +490,14 @@ spec:
                               additionalProperties:
                                 type: string
                             alwaysPullImages:
-                              description: "Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it."
+                              description: "Sets `imagePullPolicy: Always`, so that a pod needs pull credentials even for an image that is cached on its node."
                               type: boolean
                             hostsImage:
-                              description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                              description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. The image must have `sh` and need no pull secret. Default: Kobe's image, if it needs no pull secret and matches the architecture."
                               minLength: 1
                               type: string
                         ingress:
-                          description: "Gives each lease a URL: the host's ingress controller serves the Ingresses of its guest."
+                          description: Gives each lease a URL, at which the host's ingress controller serves the leased cluster's Ingresses.
                           type: object
                           properties:
                             domain:
@@ -579,7 +579,7 @@ spec:
                                 minLength: 1
                                 type: string
                             ignoredAnnotations:
-                              description: Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.
+                              description: Annotations that a member's Ingress may have, but that Kobe does not copy to the host. Kobe refuses an Ingress with an annotation that the pool lists nowhere.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -628,7 +628,7 @@ spec:
                                   - type: integer
                                   - type: string
                         networkPolicy:
-                          description: Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.
+                          description: Creates NetworkPolicies that block traffic from a member's control plane and pods to private and link-local addresses.
                           type: boolean
                           default: true
                         allowEgress:
@@ -645,7 +645,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -674,7 +674,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -710,7 +710,7 @@ spec:
                           description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                           type: string
                     embedded:
-                      description: "Embedded: each member is an API server of its own beside the operator."
+                      description: "Embedded: each member is a separate API server on the operator's machine."
                       type: object
                       properties:
                         isolation:
@@ -733,7 +733,7 @@ spec:
                             - none
                             - simulated
                             - containers
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods run in a privileged container; start Kobe with `--containers` or `--kubernetes`. Default: `none`, or `simulated` under `kobe up` or with `nodes`."
                         controlPlane:
                           type: string
                           enum:
@@ -741,7 +741,7 @@ spec:
                             - upstream
                           description: "The control plane for `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
                         nodes:
-                          description: "Number of nodes. Default: 1. With containers, several nodes need `controlPlane: upstream`, and the first of them is a tainted control node. Containers allow at most 5."
+                          description: "Number of nodes. Default: 1. With `workloads: containers`, the maximum is 5, and more than one node needs `controlPlane: upstream`. The first node is then a tainted control node."
                           format: int32
                           minimum: 1
                           maximum: 100
@@ -751,7 +751,7 @@ spec:
                           enum:
                             - ignore
                             - enforce
-                          description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
+                          description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Setting `ownerReferences` then needs extra permissions. Default: `ignore`."
                         nodeResources:
                           type: object
                           description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. Defaults: 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
@@ -766,10 +766,10 @@ spec:
                           additionalProperties:
                             type: string
                         strict:
-                          description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
+                          description: If true, a simulated pod or claim stays stuck whenever it would on Kubernetes, for example on a missing Secret. By default, the pod starts and gets the Warning Event `WouldNotStart`.
                           type: boolean
                         assumePresent:
-                          description: Missing Secrets and ConfigMaps that Kobe treats as present, such as `secret/shop-tls`, because a program would create them on a real cluster. Unsafe sysctls can be listed too. Pods that need them start anyway, and get the Warning Event `AssumedPresent`.
+                          description: Missing Secrets and ConfigMaps, such as `secret/shop-tls`, and unsafe sysctls that Kobe treats as present. A simulated pod that needs a listed item starts, and gets the Warning Event `AssumedPresent`.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
@@ -779,7 +779,7 @@ spec:
                             maxLength: 263
                             type: string
                         assumeReady:
-                          description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on their objects, so that a wait for them ends.
+                          description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on objects of these kinds, so that `kubectl wait` succeeds.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
@@ -789,7 +789,7 @@ spec:
                             maxLength: 253
                             type: string
                         declaredOnly:
-                          description: If true, Kobe treats a missing Secret or ConfigMap as present only if you declare it, for example in `assumePresent`. By default, Kobe also does so if a Helm hook or an operator may create it.
+                          description: By default, Kobe treats a missing Secret or ConfigMap as present if a Helm hook or an operator might create it. Set this to true to accept only the objects that you declare, for example in `assumePresent`.
                           type: boolean
                         failOnReferences:
                           description: If true, a broken reference between objects fails the CI job that has leased a `strict` cluster. By default, the job only gets a `BrokenReference` warning.
@@ -799,7 +799,7 @@ spec:
                           enum:
                             - skip
                             - fail
-                          description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`, but a strict cluster skips only the calls that would reach a simulated pod."
+                          description: "What happens to a call to a webhook whose pod is only simulated or missing. `skip`: Kobe skips the call and warns the client. `fail`: the call fails, and the webhook's `failurePolicy` applies. Default: `skip`, but with `strict`, calls to a missing pod fail."
                   x-kubernetes-validations:
                     - rule: self.type != 'capi' || has(self.capi)
                       message: "backend.capi is required when type is capi: it names the ClusterClass or the objects to create"
@@ -814,7 +814,7 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded takes a version such as `v1.36.3`, which only sets what `/version` reports unless `controlPlane` is `upstream`.
+                      description: "Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`."
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -832,7 +832,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     serverArgs:
-                      description: "Extra arguments of the control plane server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
+                      description: "Extra arguments of the control plane server. For backend embedded with `controlPlane: upstream`, these are kube-apiserver flags, and `--feature-gates` applies to every component."
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1104,7 +1104,7 @@ spec:
                           - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
                             message: give either repository, name and version, or path
                       holdUpgrade:
-                        description: "Whether a pool upgrade keeps the outdated members until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
+                        description: "Whether Kobe keeps a pool's old members after a template change until this addon's workloads have started in a new member. Editing this field replaces no member. Default: true."
                         type: boolean
                       manifest:
                         description: Kubernetes manifests as YAML text. Takes precedence over `url`.
@@ -1379,7 +1379,7 @@ spec:
                     - bootstraps
                     - workload
                 gates:
-                  description: Digest of the readiness gates that the instance was created for or has passed.
+                  description: Digest of the readiness gates that apply to this instance.
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 leaseRef:
@@ -1504,7 +1504,7 @@ spec:
                       type: string
                       enum:
                         - VerifiedDestroy
-                      description: Set if the destruction of the instance has to be proven.
+                      description: Set if Kobe must confirm that the instance is fully deleted.
                   required:
                     - bindingId
                     - lease
@@ -1533,7 +1533,7 @@ spec:
                   minimum: 0
                   type: integer
                 workloads:
-                  description: Whether the member's workloads had started when Kobe last checked, before any lease. Set only until the pool's template is known to work.
+                  description: Whether the member's workloads have started. Kobe checks this only while it tests a new template of the pool.
                   type: object
                   properties:
                     notStarted:
@@ -1571,7 +1571,7 @@ spec:
                   required:
                     - notStarted
                 golden:
-                  description: Set on a golden member, which exists only to be saved as the pool's snapshot. It is then shut down, and is never leased.
+                  description: Set on a golden member, which Kobe builds only to save it as the pool's snapshot. A golden member is never leased.
                   type: object
                   properties:
                     settings:
@@ -1717,7 +1717,7 @@ spec:
                     - serviceCidr
                     - clusterCidr
                 createdWith:
-                  description: The configuration at creation. Written once; access and teardown use this, not the pool's current spec.
+                  description: The configuration at creation. Kobe uses it to reach and destroy the cluster, even after the pool's spec changes.
                   type: object
                   properties:
                     operatorVersion:
@@ -1846,7 +1846,7 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                    description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
@@ -1968,7 +1968,7 @@ spec:
                               minLength: 1
                               type: string
                             infrastructurePlural:
-                              description: Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.
+                              description: Plural resource name of `infrastructureKind`, as its CRD defines it.
                               minLength: 1
                               type: string
                             infrastructureSpec:
@@ -2029,7 +2029,7 @@ spec:
                               minLength: 1
                               type: string
                             syncers:
-                              description: "Not implemented: pods, what they refer to, Services and disruption budgets are always copied, and Ingresses with `ingress`. Kinds that are copied to the host cluster."
+                              description: "Not implemented: you cannot choose which kinds of objects Kobe copies to the host cluster. Kinds that are copied to the host cluster."
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -2061,7 +2061,7 @@ spec:
                               type: object
                               properties:
                                 controllers:
-                                  description: Controllers to run. The default list means all controllers. Kobe always adds those that its pod syncer needs, and disables those that the syncer replaces.
+                                  description: Controllers to run. If you keep the default list, all controllers run. Kobe turns some controllers on or off regardless, so that pods can run on the host.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
@@ -2110,21 +2110,21 @@ spec:
                               type: string
                               default: 512Mi
                             serviceCidr:
-                              description: "The Service range of the member, which must contain that of the host. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                              description: "The member's range of Service addresses, which must contain the host's range. Default: the host's ServiceCIDR (Kubernetes 1.33 or later)."
                               minLength: 1
                               pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                               type: string
                             guests:
-                              description: How the pods of a guest, the cluster that a member serves, run on the host.
+                              description: How the pods that users create in a member (the guest cluster) run on the host.
                               type: object
                               properties:
                                 nodeSelector:
                                   type: object
-                                  description: "Labels of the host nodes that guests see and run on. Default: all nodes."
+                                  description: "Labels of the host nodes that a member sees and runs its pods on. Default: all nodes."
                                   additionalProperties:
                                     type: string
                                 tolerations:
-                                  description: Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.
+                                  description: Tolerations added to every pod on the host. A pod's own tolerations are ignored, except for `not-ready` and `unreachable`.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
@@ -2177,14 +2177,14 @@ spec:
                                   additionalProperties:
                                     type: string
                                 alwaysPullImages:
-                                  description: "Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it."
+                                  description: "Sets `imagePullPolicy: Always`, so that a pod needs pull credentials even for an image that is cached on its node."
                                   type: boolean
                                 hostsImage:
-                                  description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                                  description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. The image must have `sh` and need no pull secret. Default: Kobe's image, if it needs no pull secret and matches the architecture."
                                   minLength: 1
                                   type: string
                             ingress:
-                              description: "Gives each lease a URL: the host's ingress controller serves the Ingresses of its guest."
+                              description: Gives each lease a URL, at which the host's ingress controller serves the leased cluster's Ingresses.
                               type: object
                               properties:
                                 domain:
@@ -2266,7 +2266,7 @@ spec:
                                     minLength: 1
                                     type: string
                                 ignoredAnnotations:
-                                  description: Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.
+                                  description: Annotations that a member's Ingress may have, but that Kobe does not copy to the host. Kobe refuses an Ingress with an annotation that the pool lists nowhere.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
@@ -2315,7 +2315,7 @@ spec:
                                       - type: integer
                                       - type: string
                             networkPolicy:
-                              description: Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.
+                              description: Creates NetworkPolicies that block traffic from a member's control plane and pods to private and link-local addresses.
                               type: boolean
                               default: true
                             allowEgress:
@@ -2332,7 +2332,7 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                    description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
@@ -2361,7 +2361,7 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                    description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
@@ -2397,7 +2397,7 @@ spec:
                               description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                               type: string
                         embedded:
-                          description: "Embedded: each member is an API server of its own beside the operator."
+                          description: "Embedded: each member is a separate API server on the operator's machine."
                           type: object
                           properties:
                             isolation:
@@ -2420,7 +2420,7 @@ spec:
                                 - none
                                 - simulated
                                 - containers
-                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods run in a privileged container; start Kobe with `--containers` or `--kubernetes`. Default: `none`, or `simulated` under `kobe up` or with `nodes`."
                             controlPlane:
                               type: string
                               enum:
@@ -2428,7 +2428,7 @@ spec:
                                 - upstream
                               description: "The control plane for `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
                             nodes:
-                              description: "Number of nodes. Default: 1. With containers, several nodes need `controlPlane: upstream`, and the first of them is a tainted control node. Containers allow at most 5."
+                              description: "Number of nodes. Default: 1. With `workloads: containers`, the maximum is 5, and more than one node needs `controlPlane: upstream`. The first node is then a tainted control node."
                               format: int32
                               minimum: 1
                               maximum: 100
@@ -2438,7 +2438,7 @@ spec:
                               enum:
                                 - ignore
                                 - enforce
-                              description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
+                              description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Setting `ownerReferences` then needs extra permissions. Default: `ignore`."
                             nodeResources:
                               type: object
                               description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. Defaults: 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
@@ -2453,10 +2453,10 @@ spec:
                               additionalProperties:
                                 type: string
                             strict:
-                              description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
+                              description: If true, a simulated pod or claim stays stuck whenever it would on Kubernetes, for example on a missing Secret. By default, the pod starts and gets the Warning Event `WouldNotStart`.
                               type: boolean
                             assumePresent:
-                              description: Missing Secrets and ConfigMaps that Kobe treats as present, such as `secret/shop-tls`, because a program would create them on a real cluster. Unsafe sysctls can be listed too. Pods that need them start anyway, and get the Warning Event `AssumedPresent`.
+                              description: Missing Secrets and ConfigMaps, such as `secret/shop-tls`, and unsafe sysctls that Kobe treats as present. A simulated pod that needs a listed item starts, and gets the Warning Event `AssumedPresent`.
                               x-kubernetes-list-type: atomic
                               maxItems: 100
                               type: array
@@ -2466,7 +2466,7 @@ spec:
                                 maxLength: 263
                                 type: string
                             assumeReady:
-                              description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on their objects, so that a wait for them ends.
+                              description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on objects of these kinds, so that `kubectl wait` succeeds.
                               x-kubernetes-list-type: atomic
                               maxItems: 100
                               type: array
@@ -2476,7 +2476,7 @@ spec:
                                 maxLength: 253
                                 type: string
                             declaredOnly:
-                              description: If true, Kobe treats a missing Secret or ConfigMap as present only if you declare it, for example in `assumePresent`. By default, Kobe also does so if a Helm hook or an operator may create it.
+                              description: By default, Kobe treats a missing Secret or ConfigMap as present if a Helm hook or an operator might create it. Set this to true to accept only the objects that you declare, for example in `assumePresent`.
                               type: boolean
                             failOnReferences:
                               description: If true, a broken reference between objects fails the CI job that has leased a `strict` cluster. By default, the job only gets a `BrokenReference` warning.
@@ -2486,7 +2486,7 @@ spec:
                               enum:
                                 - skip
                                 - fail
-                              description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`, but a strict cluster skips only the calls that would reach a simulated pod."
+                              description: "What happens to a call to a webhook whose pod is only simulated or missing. `skip`: Kobe skips the call and warns the client. `fail`: the call fails, and the webhook's `failurePolicy` applies. Default: `skip`, but with `strict`, calls to a missing pod fail."
                       x-kubernetes-validations:
                         - rule: self.type != 'capi' || has(self.capi)
                           message: "backend.capi is required when type is capi: it names the ClusterClass or the objects to create"
@@ -2505,7 +2505,7 @@ spec:
                       type: object
                       properties:
                         version:
-                          description: Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded takes a version such as `v1.36.3`, which only sets what `/version` reports unless `controlPlane` is `upstream`.
+                          description: "Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`."
                           minLength: 1
                           maxLength: 128
                           type: string
@@ -2523,7 +2523,7 @@ spec:
                           maximum: 2147483647
                           type: integer
                         serverArgs:
-                          description: "Extra arguments of the control plane server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
+                          description: "Extra arguments of the control plane server. For backend embedded with `controlPlane: upstream`, these are kube-apiserver flags, and `--feature-gates` applies to every component."
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -2782,7 +2782,7 @@ spec:
                   required:
                     - operatorVersion
                 creationManifest:
-                  description: The objects, processes and files that make up the cluster, recorded before it is leased. A verified cleanup adds those that appeared later, and checks that each is gone.
+                  description: The objects, processes and files that make up the cluster, recorded before it is leased. After a `VerifiedDestroy` lease, Kobe checks that each of them is gone.
                   x-kubernetes-list-type: atomic
                   maxItems: 1000
                   type: array
@@ -2805,7 +2805,7 @@ spec:
                         minLength: 1
                         type: string
                       uid:
-                        description: UID of the object. A process has its PID and start time here, a directory its path and its parent's inode, and a port its certificate's fingerprint.
+                        description: UID of the object. For a process, directory or port, another unique value, such as the PID and start time.
                         minLength: 1
                         type: string
                       subject:

@@ -177,7 +177,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -300,7 +300,7 @@ spec:
                           minLength: 1
                           type: string
                         infrastructurePlural:
-                          description: Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.
+                          description: Plural resource name of `infrastructureKind`, as its CRD defines it.
                           minLength: 1
                           type: string
                         infrastructureSpec:
@@ -361,7 +361,7 @@ spec:
                           minLength: 1
                           type: string
                         syncers:
-                          description: "Not implemented: pods, what they refer to, Services and disruption budgets are always copied, and Ingresses with `ingress`. Kinds that are copied to the host cluster."
+                          description: "Not implemented: you cannot choose which kinds of objects Kobe copies to the host cluster. Kinds that are copied to the host cluster."
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -393,7 +393,7 @@ spec:
                           type: object
                           properties:
                             controllers:
-                              description: Controllers to run. The default list means all controllers. Kobe always adds those that its pod syncer needs, and disables those that the syncer replaces.
+                              description: Controllers to run. If you keep the default list, all controllers run. Kobe turns some controllers on or off regardless, so that pods can run on the host.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -442,21 +442,21 @@ spec:
                           type: string
                           default: 512Mi
                         serviceCidr:
-                          description: "The Service range of the member, which must contain that of the host. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                          description: "The member's range of Service addresses, which must contain the host's range. Default: the host's ServiceCIDR (Kubernetes 1.33 or later)."
                           minLength: 1
                           pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                           type: string
                         guests:
-                          description: How the pods of a guest, the cluster that a member serves, run on the host.
+                          description: How the pods that users create in a member (the guest cluster) run on the host.
                           type: object
                           properties:
                             nodeSelector:
                               type: object
-                              description: "Labels of the host nodes that guests see and run on. Default: all nodes."
+                              description: "Labels of the host nodes that a member sees and runs its pods on. Default: all nodes."
                               additionalProperties:
                                 type: string
                             tolerations:
-                              description: Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.
+                              description: Tolerations added to every pod on the host. A pod's own tolerations are ignored, except for `not-ready` and `unreachable`.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -509,14 +509,14 @@ spec:
                               additionalProperties:
                                 type: string
                             alwaysPullImages:
-                              description: "Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it."
+                              description: "Sets `imagePullPolicy: Always`, so that a pod needs pull credentials even for an image that is cached on its node."
                               type: boolean
                             hostsImage:
-                              description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                              description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. The image must have `sh` and need no pull secret. Default: Kobe's image, if it needs no pull secret and matches the architecture."
                               minLength: 1
                               type: string
                         ingress:
-                          description: "Gives each lease a URL: the host's ingress controller serves the Ingresses of its guest."
+                          description: Gives each lease a URL, at which the host's ingress controller serves the leased cluster's Ingresses.
                           type: object
                           properties:
                             domain:
@@ -598,7 +598,7 @@ spec:
                                 minLength: 1
                                 type: string
                             ignoredAnnotations:
-                              description: Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.
+                              description: Annotations that a member's Ingress may have, but that Kobe does not copy to the host. Kobe refuses an Ingress with an annotation that the pool lists nowhere.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -647,7 +647,7 @@ spec:
                                   - type: integer
                                   - type: string
                         networkPolicy:
-                          description: Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.
+                          description: Creates NetworkPolicies that block traffic from a member's control plane and pods to private and link-local addresses.
                           type: boolean
                           default: true
                         allowEgress:
@@ -664,7 +664,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -693,7 +693,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
+                                description: A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -729,7 +729,7 @@ spec:
                           description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                           type: string
                     embedded:
-                      description: "Embedded: each member is an API server of its own beside the operator."
+                      description: "Embedded: each member is a separate API server on the operator's machine."
                       type: object
                       properties:
                         isolation:
@@ -752,7 +752,7 @@ spec:
                             - none
                             - simulated
                             - containers
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods run in a privileged container; start Kobe with `--containers` or `--kubernetes`. Default: `none`, or `simulated` under `kobe up` or with `nodes`."
                         controlPlane:
                           type: string
                           enum:
@@ -760,7 +760,7 @@ spec:
                             - upstream
                           description: "The control plane for `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
                         nodes:
-                          description: "Number of nodes. Default: 1. With containers, several nodes need `controlPlane: upstream`, and the first of them is a tainted control node. Containers allow at most 5."
+                          description: "Number of nodes. Default: 1. With `workloads: containers`, the maximum is 5, and more than one node needs `controlPlane: upstream`. The first node is then a tainted control node."
                           format: int32
                           minimum: 1
                           maximum: 100
@@ -770,7 +770,7 @@ spec:
                           enum:
                             - ignore
                             - enforce
-                          description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
+                          description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Setting `ownerReferences` then needs extra permissions. Default: `ignore`."
                         nodeResources:
                           type: object
                           description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. Defaults: 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
@@ -785,10 +785,10 @@ spec:
                           additionalProperties:
                             type: string
                         strict:
-                          description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
+                          description: If true, a simulated pod or claim stays stuck whenever it would on Kubernetes, for example on a missing Secret. By default, the pod starts and gets the Warning Event `WouldNotStart`.
                           type: boolean
                         assumePresent:
-                          description: Missing Secrets and ConfigMaps that Kobe treats as present, such as `secret/shop-tls`, because a program would create them on a real cluster. Unsafe sysctls can be listed too. Pods that need them start anyway, and get the Warning Event `AssumedPresent`.
+                          description: Missing Secrets and ConfigMaps, such as `secret/shop-tls`, and unsafe sysctls that Kobe treats as present. A simulated pod that needs a listed item starts, and gets the Warning Event `AssumedPresent`.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
@@ -798,7 +798,7 @@ spec:
                             maxLength: 263
                             type: string
                         assumeReady:
-                          description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on their objects, so that a wait for them ends.
+                          description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on objects of these kinds, so that `kubectl wait` succeeds.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
@@ -808,7 +808,7 @@ spec:
                             maxLength: 253
                             type: string
                         declaredOnly:
-                          description: If true, Kobe treats a missing Secret or ConfigMap as present only if you declare it, for example in `assumePresent`. By default, Kobe also does so if a Helm hook or an operator may create it.
+                          description: By default, Kobe treats a missing Secret or ConfigMap as present if a Helm hook or an operator might create it. Set this to true to accept only the objects that you declare, for example in `assumePresent`.
                           type: boolean
                         failOnReferences:
                           description: If true, a broken reference between objects fails the CI job that has leased a `strict` cluster. By default, the job only gets a `BrokenReference` warning.
@@ -818,7 +818,7 @@ spec:
                           enum:
                             - skip
                             - fail
-                          description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`, but a strict cluster skips only the calls that would reach a simulated pod."
+                          description: "What happens to a call to a webhook whose pod is only simulated or missing. `skip`: Kobe skips the call and warns the client. `fail`: the call fails, and the webhook's `failurePolicy` applies. Default: `skip`, but with `strict`, calls to a missing pod fail."
                   x-kubernetes-validations:
                     - rule: self.type != 'capi' || has(self.capi)
                       message: "backend.capi is required when type is capi: it names the ClusterClass or the objects to create"
@@ -835,7 +835,7 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded takes a version such as `v1.36.3`, which only sets what `/version` reports unless `controlPlane` is `upstream`.
+                      description: "Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`."
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -853,7 +853,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     serverArgs:
-                      description: "Extra arguments of the control plane server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
+                      description: "Extra arguments of the control plane server. For backend embedded with `controlPlane: upstream`, these are kube-apiserver flags, and `--feature-gates` applies to every component."
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1127,7 +1127,7 @@ spec:
                           - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
                             message: give either repository, name and version, or path
                       holdUpgrade:
-                        description: "Whether a pool upgrade keeps the outdated members until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
+                        description: "Whether Kobe keeps a pool's old members after a template change until this addon's workloads have started in a new member. Editing this field replaces no member. Default: true."
                         type: boolean
                       manifest:
                         description: Kubernetes manifests as YAML text. Takes precedence over `url`.
@@ -1326,7 +1326,7 @@ spec:
                       type: integer
                       default: 8
                     scaleUpThreshold:
-                      description: When at most this many members are Ready, the pool creates one extra member for each member that was leased during the last `scaleDownAfter`, even if no lease is queued.
+                      description: When no more than this many members are Ready, the pool grows ahead of demand. It adds one member for each active lease that began within the last `scaleDownAfter`.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1398,7 +1398,7 @@ spec:
                     - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
                       message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                 cleanupTimeout:
-                  description: "How long Kobe may take to prove that a `VerifiedDestroy` lease's cluster is gone. After that, the member is quarantined. Default: `5m`."
+                  description: "How long Kobe may take to confirm that a `VerifiedDestroy` lease's cluster is fully deleted. After that, the member becomes Quarantined. Default: `5m`."
                   maxLength: 64
                   type: string
                   x-kubernetes-validations:
@@ -1416,7 +1416,7 @@ spec:
                       type: integer
                       default: 1
                     maxSurge:
-                      description: How many extra members the pool may create while an outdated Ready member remains.
+                      description: How many extra members the pool may create while it replaces outdated members.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1433,9 +1433,9 @@ spec:
                       enum:
                         - None
                         - LastWorking
-                      description: "`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`."
+                      description: "With `LastWorking`, Kobe keeps refilling the pool from the last working template until a new template works. A template works once a member is Ready and its addons have started. Default: `None`."
                     keptTemplates:
-                      description: "How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe keeps only the templates that a fallback, a pause or an active undo is using. Default: 10."
+                      description: "How many recent versions of the pool's template Kobe stores in Secrets, so that `kobe pool undo` can return to them. Even with 0, Kobe stores a template that the pool still needs. Default: 10."
                       format: int32
                       minimum: 0
                       maximum: 10
@@ -1456,7 +1456,7 @@ spec:
                       type: boolean
                       default: false
                     storage:
-                      description: "External storage, such as `s3://bucket/prefix`. Unsupported, and rejected if `enabled` is true: the operator stores the diagnostics of all pools, in S3 if it has `KOBE_DIAGNOSTICS_S3_URL`."
+                      description: External storage, such as `s3://bucket/prefix`. Not supported. To store diagnostics in S3, set `KOBE_DIAGNOSTICS_S3_URL` on the operator.
                       minLength: 1
                       type: string
                     retentionDays:
@@ -1656,11 +1656,11 @@ spec:
                     - bootstraps
                     - workload
                 workingSpecHash:
-                  description: "Spec hash of the last template that worked: one of its members became Ready and its addons started."
+                  description: Digest of the last template that produced a Ready member whose addons started.
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 excusedWorkloads:
-                  description: Workloads that an upgrade does not wait for, because they did not start in earlier members either.
+                  description: Addon workloads that a pool upgrade does not wait for, because they also failed to start in older members.
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
@@ -1668,7 +1668,7 @@ spec:
                     minLength: 1
                     type: string
                 fallback:
-                  description: Set while the pool is refilled from an earlier revision, because of `upgradePolicy.fallback` or a pause.
+                  description: Set while Kobe builds members from an earlier template, because of `upgradePolicy.fallback` or `kobe pool pause`.
                   type: object
                   properties:
                     revision:
@@ -1678,7 +1678,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     specHash:
-                      description: Spec hash of the members built from the earlier revision.
+                      description: Digest of what the earlier revision builds members from.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     consecutiveFailures:
@@ -1719,7 +1719,7 @@ spec:
                             format: date-time
                             type: string
                           specHash:
-                            description: The spec hash of the failed member. If the template has changed since, Kobe retries without a pause.
+                            description: Digest of the failed member's template. After a template change, Kobe retries without waiting.
                             pattern: ^[0-9a-f]{16}$
                             type: string
                         required:
@@ -1745,7 +1745,7 @@ spec:
                   maximum: 2147483647
                   type: integer
                 revisions:
-                  description: The pool's revisions, oldest first.
+                  description: The pool's revisions (versions of its template), oldest first.
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
@@ -1770,7 +1770,7 @@ spec:
                           - BootstrapConfig
                           - Restart
                           - Kobe
-                        description: What made the change.
+                        description: What caused the revision. `Kobe` means a change in the operator, not in the pool.
                       changes:
                         description: The first few fields that the revision changed.
                         x-kubernetes-list-type: atomic
@@ -1779,7 +1779,7 @@ spec:
                           description: The path of a field, without its value.
                           type: string
                       version:
-                        description: Set if the revision changed the Kubernetes version. No other value of a template is recorded.
+                        description: Set if the revision changed the Kubernetes version.
                         type: object
                         properties:
                           from:
@@ -1792,11 +1792,11 @@ spec:
                           - from
                           - to
                       specHash:
-                        description: Spec hash of the members built from the revision.
+                        description: Digest of what the revision builds members from.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                       template:
-                        description: Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.
+                        description: Digest of the template and its BootstrapConfigs. Restarting the pool or upgrading Kobe does not change it.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                       gates:
@@ -1804,7 +1804,7 @@ spec:
                         pattern: ^[0-9a-f]{16}$
                         type: string
                       restart:
-                        description: The value that `status.restart` has with this revision.
+                        description: The value of the counter `status.restart` in this revision.
                         format: int32
                         minimum: 0
                         maximum: 2147483647
@@ -1822,7 +1822,7 @@ spec:
                         description: Whether a member of the revision has been Ready with its addons started.
                         type: boolean
                       undone:
-                        description: Whether the revision was undone. If so, its idle members are not leased.
+                        description: Whether `kobe pool undo` reverted the revision. Leases get no members of such a revision.
                         type: boolean
                       reapplied:
                         description: Changes that `kobe pool undo` had reverted and that this revision applies again.
@@ -1873,7 +1873,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                 pin:
-                  description: Set by `kobe pool undo`. While it is set, the pool builds members from `status.revision` and not from its spec.
+                  description: Set while `kobe pool undo` is in effect. The pool then ignores the template in its spec, and builds members from the earlier revision in `status.revision`.
                   type: object
                   properties:
                     since:
@@ -1881,25 +1881,25 @@ spec:
                       format: date-time
                       type: string
                     from:
-                      description: The revision that the pool returns to when the pin is cleared.
+                      description: The revision that the pool returns to after `kobe pool undo --clear`.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     template:
-                      description: Digest of the pool manifest that `kobe pool undo` reverted, with its BootstrapConfigs.
+                      description: Digest of the template and BootstrapConfigs that `kobe pool undo` reverted.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     spec:
-                      description: Digest of the template that `kobe pool undo` reverted. If you edit the template, the pool uses its spec again.
+                      description: Digest of the spec's template when `kobe pool undo` ran. Kobe uses it to detect an edit of the template, which cancels the undo.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     gates:
-                      description: Digest of the readiness gates in the spec at the time of `kobe pool undo`. If you edit the gates, the pool uses its spec again.
+                      description: Digest of `spec.readinessGates` when `kobe pool undo` ran. Kobe uses it to detect an edit of that field, which cancels the undo.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     bootstraps:
-                      description: The BootstrapConfigs of the pool manifest that `kobe pool undo` reverted.
+                      description: The BootstrapConfigs that the spec named when `kobe pool undo` ran.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1915,10 +1915,10 @@ spec:
                             pattern: ^[0-9a-f]{16}$
                             type: string
                           undone:
-                            description: Whether the undo reverted this BootstrapConfig. If so, editing it makes the pool use its spec again.
+                            description: Whether `kobe pool undo` reverted this BootstrapConfig. Editing a reverted BootstrapConfig cancels the undo.
                             type: boolean
                           waiting:
-                            description: Whether the BootstrapConfig was edited after the undo. The edit applies once the pool uses its spec again.
+                            description: Whether the BootstrapConfig was edited after `kobe pool undo`. Kobe ignores that edit until the undo is cancelled.
                             type: boolean
                         required:
                           - name
@@ -1935,7 +1935,7 @@ spec:
                       format: date-time
                       type: string
                     revision:
-                      description: The revision that leases get, and that the pool is refilled from.
+                      description: The revision from which Kobe builds and leases members while the upgrade is paused.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1953,7 +1953,7 @@ spec:
                   maximum: 2147483647
                   type: integer
                 queueTimeouts:
-                  description: The latest series of leases that timed out in the queue, each within an hour of the one before.
+                  description: Recent leases that timed out in the queue. The count restarts after an hour without a timeout.
                   type: object
                   properties:
                     count:
@@ -1994,11 +1994,11 @@ spec:
                       format: date-time
                       type: string
                     oldHash:
-                      description: Spec hash that most members had when the upgrade began.
+                      description: Digest of the template that most members had when the upgrade began.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     newHash:
-                      description: Target spec hash.
+                      description: Digest of the new template.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     remaining:
@@ -2050,7 +2050,7 @@ spec:
                         format: date-time
                         type: string
                       specHash:
-                        description: The spec hash of the failed member. If the template has changed since, Kobe retries without a pause.
+                        description: Digest of the failed member's template. After a template change, Kobe retries without waiting.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                     required:
@@ -2108,7 +2108,7 @@ spec:
                       format: date-time
                       type: string
                     failed:
-                      description: The failed members and snapshots that still exist; each is counted once.
+                      description: Failed members and snapshots that still exist, listed so that Kobe counts each failure once.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -2119,7 +2119,7 @@ spec:
                       description: Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.
                       type: string
                     requestedAfter:
-                      description: Set while a refresh is due. The new snapshot must come from a member created after the member with this number.
+                      description: The highest member number at the time when a new snapshot was requested. Only a newer member can provide that snapshot.
                       format: int64
                       minimum: 0
                       type: integer

@@ -58,7 +58,7 @@ spec:
                       description: Manage the cluster that the operator runs in.
                       type: boolean
                     endpoints:
-                      description: Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s. It switches to another if the current one is silent for 4 s, or is not ready while another is. If there is no other server to use, Kobe waits 20 s for an answer. While no server responds, the state of the nodes is unknown.
+                      description: Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s, and switches to a working server if the current one is not ready or takes over 4 s to answer. With no other server to use, Kobe waits 20 s for an answer.
                       x-kubernetes-list-type: atomic
                       maxItems: 16
                       type: array
@@ -108,7 +108,7 @@ spec:
                             - systemctl
                             - reboot
                         image:
-                          description: Image of the pods that restart nodes. It needs `sh`, `nsenter` and the text tools of busybox, with which Kobe checks that no package installation is running.
+                          description: Image of the pods that restart nodes. The image must contain `sh`, `nsenter` and the text tools of busybox.
                           minLength: 1
                           maxLength: 512
                           type: string
@@ -126,7 +126,7 @@ spec:
                           type: string
                           default: kube-system
                         timeout:
-                          description: "Timeout for each of these steps: the Job starts, the node goes down, and, after an upgrade Job, the kubelet reports its version. The boot itself counts towards `nodeTimeout`."
+                          description: "How long Kobe waits for each of these: the restart Job to start, the node to go down, and an upgraded kubelet to report its version. `nodeTimeout` limits the boot itself."
                           pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
@@ -217,7 +217,7 @@ spec:
                                 maxLength: 16384
                                 type: string
                             clusterArgs:
-                              description: "Arguments for the cluster-wide step of an upgrade: the image runs once with them on the first control node, before it runs with `args`."
+                              description: Arguments for the cluster-wide step of an upgrade. Kobe runs the image with these arguments once, on the first control node, before it upgrades that node.
                               x-kubernetes-list-type: atomic
                               maxItems: 64
                               type: array
@@ -244,7 +244,7 @@ spec:
                           pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
                           type: string
                         secretRef:
-                          description: "Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. If it has several, one per line, each is used to sign."
+                          description: "Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. If the key holds several secrets, one per line, Kobe signs with all of them."
                           type: object
                           properties:
                             name:
@@ -284,21 +284,21 @@ spec:
                           type: string
                           default: 15s
                         allowTerminate:
-                          description: Whether machines may be created and terminated. Replacing, scaling and a Destroy need it.
+                          description: Whether machines may be created and terminated. Kobe needs this to replace nodes, to scale and to destroy the cluster.
                           type: boolean
                           default: false
                         allowUpgrade:
                           description: "Whether the service implements `upgrade` and `upgradeCluster`. Default: false."
                           type: boolean
                         etcdMembership:
-                          description: "Whether the service implements `removeEtcdMember` and joins new machines to etcd, so that control and etcd machines can be replaced. Implies `controlPlaneHealth: Webhook`. Default: false."
+                          description: "Whether your service implements `removeEtcdMember` and joins new machines to etcd. Kobe needs this to replace control and etcd machines. Implies `controlPlaneHealth: Webhook`. Default: false."
                           type: boolean
                         controlPlaneHealth:
                           type: string
                           enum:
                             - StaticPods
                             - Webhook
-                          description: "How Kobe learns whether etcd and the API servers are healthy. `StaticPods`: from the static pods of kubeadm. `Webhook`: from the `health` action of your service, which other distributions and machines of type `etcd` need."
+                          description: "How Kobe learns whether etcd and the API servers are healthy. `StaticPods`: from the static pods of kubeadm. `Webhook`: from your service's `health` action. Use `Webhook` without kubeadm, or with external etcd."
                           default: StaticPods
                       required:
                         - url
@@ -415,7 +415,7 @@ spec:
                               type: string
                               default: cloud
                             port:
-                              description: SSH port of the VMs. If the cluster's network has a port forwarding rule for it, Kobe connects through that rule.
+                              description: SSH port of the VMs. Kobe uses a port forwarding rule for this port if one exists.
                               format: int32
                               minimum: 1
                               maximum: 65535
@@ -445,13 +445,13 @@ spec:
                           type: object
                           properties:
                             templateId:
-                              description: CloudStack template for a new VM, if its group sets no `image` and there is no VM whose template can be copied.
+                              description: Fallback template for new VMs. Kobe prefers the group's `image`, and then the template of an existing VM.
                               minLength: 1
                               maxLength: 64
                               pattern: ^[-A-Za-z0-9]+$
                               type: string
                             networkIds:
-                              description: "Networks for new VMs. A VM gets those in its zone. Default: the networks of the VM that it replaces, or of another VM in its zone."
+                              description: "Networks for new VMs. Each VM joins the listed networks of its zone. Default: the networks of the VM that it replaces, or of another VM in its zone."
                               x-kubernetes-list-type: atomic
                               minItems: 1
                               maxItems: 16
@@ -483,7 +483,7 @@ spec:
                               default: true
                           x-kubernetes-preserve-unknown-fields: true
                         configuration:
-                          description: Timeouts under CloudStack's names.
+                          description: Timeouts, named like CloudStack's global settings.
                           type: object
                           properties:
                             cloud.kubernetes.cluster.update.node.timeout:
@@ -665,7 +665,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           affinityGroups:
-                            description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
+                            description: The complete list of the machine's affinity groups, which control its placement on hosts. Do not list CloudStack groups of type ExplicitDedication, because Kobe always keeps them.
                             x-kubernetes-list-type: atomic
                             maxItems: 64
                             type: array
@@ -675,7 +675,7 @@ spec:
                               maxLength: 256
                               type: string
                           image:
-                            description: Image of the machine. Only a replacement changes it, never a restart.
+                            description: Image of the machine. To change the image, Kobe must replace the machine.
                             minLength: 1
                             maxLength: 512
                             type: string
@@ -707,7 +707,7 @@ spec:
                   type: object
                   properties:
                     timeout:
-                      description: How long the drain of a node may take. It also ends when its batch reaches `nodeTimeout`.
+                      description: How long the drain of a node may take. `nodeTimeout` can end the drain earlier.
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
@@ -734,7 +734,7 @@ spec:
                       type: boolean
                       default: false
                     waitCompleted:
-                      description: "If set, Kobe postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. Strategy Replace waits for them even if this is not set."
+                      description: "If set, Kobe postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. When Kobe replaces nodes, it waits for long jobs even without this field."
                       type: object
                       properties:
                         matchLabels:
@@ -743,13 +743,13 @@ spec:
                           additionalProperties:
                             type: string
                         timeout:
-                          description: How long Kobe waits for long jobs before it evicts them. Counted from the start of the first operation that waited for the node.
+                          description: How long Kobe waits for long jobs before it evicts them. An automatic retry does not restart this timeout.
                           pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
                           default: 24h
                     loadBalancerDelay:
-                      description: "Minimum time between cordoning a node, which removes it from load balancers, and taking it down. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise `0s`."
+                      description: "Minimum time between cordoning a node and taking it down, so that load balancers can stop sending it traffic. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise `0s`."
                       pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
                       maxLength: 15
                       type: string
@@ -769,7 +769,7 @@ spec:
                   type: string
                   default: 1800s
                 healthChecks:
-                  description: Checks in addition to the built-in ones (other nodes Ready, machines running, etcd quorum, API available). A check without a role must pass before each batch, and before each step on a node that is still up.
+                  description: Checks in addition to the built-in ones (other nodes Ready, machines running, etcd quorum, API available). By default, each check must pass before Kobe starts a batch of nodes, and again before each step that leads to taking a node down.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -809,7 +809,7 @@ spec:
                         enum:
                           - Service
                           - Recovery
-                        description: A `Service` check, such as an error rate, should never fail, and must pass throughout `pace.soakTime` after pods have moved to a changed node. A `Recovery` check, such as the health of storage, may fail while a node is being changed, but must pass between batches.
+                        description: Use `Service` for a check that should never fail, such as an error rate. A `Service` check must keep passing for `pace.soakTime` after pods move to an updated node. Use `Recovery` for a check that may fail while a node is down but must pass between batches, such as storage health.
                       recoveryTimeout:
                         description: "How long an operation waits for a `Recovery` check to pass. Default: 1h."
                         pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
@@ -836,7 +836,7 @@ spec:
                             additionalProperties:
                               type: string
                           tolerateUnavailable:
-                            description: "Whether the check ignores workloads that were already unavailable when the operation began. Default: true without `namespaces` and `matchLabels`, otherwise false."
+                            description: "Whether the check ignores workloads that were already unavailable when the operation began. Default: true, or false if you set `namespaces` or `matchLabels`."
                             type: boolean
                       http:
                         description: An HTTP check. Redirects are not followed.
@@ -1031,7 +1031,7 @@ spec:
                       - type
                   default: []
                 hooks:
-                  description: Jobs that run on the nodes around their drains. Hooks for the same moment run one after the other.
+                  description: Jobs that run on a node before or after its drain. Hooks with the same `when` run one after the other.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1178,7 +1178,7 @@ spec:
                         - One
                         - OnePerZone
                         - "Off"
-                      description: "Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. With `Off`, Kobe also does not test a changed node by moving a single pod to it, and does not wait for `soakTime`."
+                      description: "How many nodes of a group Kobe updates first, as a test: one node, one per zone, or a normal batch (`Off`). `Off` also turns off `soakTime`, the test of an updated node with a single pod."
                       default: One
                     consecutive:
                       description: How many times in a row each health check has to pass before the operation continues.
@@ -1188,7 +1188,7 @@ spec:
                       type: integer
                       default: 1
                     soakTime:
-                      description: "How long a moved pod must stay Ready on a restarted or upgraded node before other pods follow. A `Service` check must pass for as long. Default: 1m with a `Service` check, otherwise a tenth of a batch's duration, up to 30s."
+                      description: "Kobe tests an updated node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods. Default: a tenth of a batch's duration, up to 30s, or 1m if a health check has the role `Service`."
                       pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
                       maxLength: 15
                       type: string
@@ -1199,7 +1199,7 @@ spec:
                       type: string
                   default: {}
                 order:
-                  description: Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. An entry `label=value` makes the nodes that run a pod with that label go after the other nodes of their group, in the order of these entries. If a node matches several, the last one counts.
+                  description: "Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. An entry can also be a pod label, as `label=value`: nodes that run such a pod go last in their group, in the order of these entries. If a node matches several labels, the last one counts."
                   x-kubernetes-list-type: atomic
                   maxItems: 64
                   type: array
@@ -1226,7 +1226,7 @@ spec:
                       enum:
                         - BlockAll
                         - CountInGroup
-                      description: "`BlockAll` (default): a worker that is not Ready stops Kobe from taking down any healthy node. `CountInGroup`: it only counts against `maxUnavailable` of its own group."
+                      description: "`BlockAll` (default): a worker that is not Ready stops Kobe from taking down any healthy node. `CountInGroup`: such a worker only counts against its group's `maxUnavailable`."
                 policy:
                   description: When operations start and may proceed.
                   type: object
@@ -1247,7 +1247,7 @@ spec:
                       enum:
                         - Manual
                         - Automatic
-                      description: "`Manual` (default): operations start on request only. `Automatic`: also when nodes are outdated by their settings, image, `version` or `maxNodeAge`."
+                      description: "`Manual` (default): operations start on request only. `Automatic`: Kobe also starts an operation when nodes differ from their settings, image or `version`, or exceed `maxNodeAge`."
                     version:
                       description: The desired Kubernetes version. Automatic mode upgrades nodes that run an older one.
                       minLength: 1
@@ -1260,7 +1260,7 @@ spec:
                       maxLength: 64
                       type: string
                     restarts:
-                      description: Restarts that nodes request, as after a kernel update. Independent of `mode`.
+                      description: Restarts that nodes request, as after a kernel update. Works in either `mode`.
                       type: object
                       properties:
                         enabled:
@@ -1311,7 +1311,7 @@ spec:
                           additionalProperties:
                             type: string
                     windows:
-                      description: "Maintenance windows. An automatic operation starts a batch only if a window stays open for at least another `nodeTimeout`. Default: always open."
+                      description: "Maintenance windows. An automatic operation starts on further nodes only if the open window has at least `nodeTimeout` left. Default: always open."
                       x-kubernetes-list-type: atomic
                       maxItems: 32
                       type: array
@@ -1391,18 +1391,18 @@ spec:
                       maximum: 2147483647
                       type: integer
                     bakeTime:
-                      description: "How long an earlier wave must be up to date and healthy before a later one starts. If the earlier and the later cluster set different values, the longer applies. Default: 1m."
+                      description: "How long clusters with a lower `wave` must be up to date and healthy before this cluster starts. If those clusters set a longer time, their time applies. Default: 1m."
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                     maxUnavailableClusters:
-                      description: "No automatic operation starts or continues while this many other clusters of the fleet are rolling or unhealthy. The lowest value in the fleet applies to all of its clusters. Default: no limit."
+                      description: "Automatic operations wait while this many other clusters with the same `kobe.kunobi.ninja/fleet` label are being updated or unhealthy. The lowest value among those clusters applies to all. Default: no limit."
                       format: int32
                       minimum: 1
                       maximum: 2147483647
                       type: integer
                     blockedAfter:
-                      description: "If automatic restarts or updates are due but no node is finished for this long, or for a whole maintenance window, Kobe sends the notification `Blocked`. Default: 12h."
+                      description: "Kobe sends the notification `Blocked` when automatic restarts or updates make no progress for this long, or for a whole maintenance window. Default: 12h."
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
@@ -1432,7 +1432,7 @@ spec:
                           - pagerDuty
                         description: Message format.
                       events:
-                        description: Events to send. Listing `Alert` also sends `Blocked`, and listing `Recovered` also sends `Unblocked`. These four are about the cluster, not an operation. By default, `webhook` gets all but these four, `slack` gets all but `Alert` and `Recovered`, and `pagerDuty` gets `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.
+                        description: Events to send; `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`. By default, `webhook` gets every event about an operation, and `slack` also gets `Blocked` and `Unblocked`. `pagerDuty` defaults to `AutoFrozen`, `Failed` and `Blocked`, and always gets the events that resolve its alerts.
                         x-kubernetes-list-type: atomic
                         minItems: 1
                         maxItems: 16
@@ -1678,7 +1678,7 @@ spec:
                                 maximum: 2147483647
                                 type: integer
                               affinityGroups:
-                                description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
+                                description: The complete list of the machine's affinity groups, which control its placement on hosts. Do not list CloudStack groups of type ExplicitDedication, because Kobe always keeps them.
                                 x-kubernetes-list-type: atomic
                                 maxItems: 64
                                 type: array
@@ -1688,7 +1688,7 @@ spec:
                                   maxLength: 256
                                   type: string
                               image:
-                                description: Image of the machine. Only a replacement changes it, never a restart.
+                                description: Image of the machine. To change the image, Kobe must replace the machine.
                                 minLength: 1
                                 maxLength: 512
                                 type: string
@@ -1696,7 +1696,7 @@ spec:
                           - name
                           - settings
                     scale:
-                      description: The plan of a Scale operation, fixed when it locked the cluster.
+                      description: The plan of a Scale operation, fixed when the operation began.
                       type: object
                       properties:
                         group:
@@ -1716,7 +1716,7 @@ spec:
                           maximum: 2147483647
                           type: integer
                         nodes:
-                          description: The nodes to remove, or the machines to create. Empty if a scaling group names its new machines.
+                          description: The nodes to remove, or the machines to create. Empty if the cloud chooses the new names.
                           x-kubernetes-list-type: atomic
                           maxItems: 250
                           type: array
@@ -1740,7 +1740,7 @@ spec:
                               maximum: 2147483647
                               type: integer
                             affinityGroups:
-                              description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
+                              description: The complete list of the machine's affinity groups, which control its placement on hosts. Do not list CloudStack groups of type ExplicitDedication, because Kobe always keeps them.
                               x-kubernetes-list-type: atomic
                               maxItems: 64
                               type: array
@@ -1750,7 +1750,7 @@ spec:
                                 maxLength: 256
                                 type: string
                             image:
-                              description: Image of the machine. Only a replacement changes it, never a restart.
+                              description: Image of the machine. To change the image, Kobe must replace the machine.
                               minLength: 1
                               maxLength: 512
                               type: string
@@ -1772,7 +1772,7 @@ spec:
                           format: date-time
                           type: string
                         aborted:
-                          description: Why a scale-up was given up. Its machines that never joined are being removed.
+                          description: Why Kobe gave up a scale-up. Kobe then removes the new machines that never joined.
                           type: object
                           properties:
                             reason:
@@ -1797,21 +1797,21 @@ spec:
                       type: object
                       properties:
                         startedAt:
-                          description: When the batch began. Its deadline is `nodeTimeout` later.
+                          description: When the batch began. `nodeTimeout` counts from this time.
                           format: date-time
                           type: string
                         group:
-                          description: The group of the batch's nodes, or the first of several groups.
+                          description: The node group of the batch. If there are several, the first.
                           minLength: 1
                           type: string
                         surge:
-                          description: "For Replace: whether the new nodes must be Ready before these nodes are cordoned."
+                          description: Whether the replacement nodes must be Ready before Kobe cordons the old nodes.
                           type: boolean
                         paused:
-                          description: Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.
+                          description: Whether the drains are paused until the cluster is healthy. The drain timeout then restarts.
                           type: boolean
                         drainStartedAt:
-                          description: "For Replace: when the drain timeout started, which is when the new nodes became Ready or a pause ended."
+                          description: When the drain timeout started for the nodes that are being replaced.
                           format: date-time
                           type: string
                         awaitsSuccessors:
@@ -1839,13 +1839,13 @@ spec:
                             - pod
                             - workload
                         soakSeconds:
-                          description: Seconds added to the batch's deadline because `pace.soakTime` began during the batch.
+                          description: Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
                           type: integer
                         movedClaims:
-                          description: "For Replace: volume claims of Ready pods on the batch's nodes. Drains wait until each moved claim has a Ready pod again."
+                          description: Volume claims of Ready pods on the nodes being replaced. After evicting such a pod, Kobe waits until a Ready pod uses the claim again.
                           x-kubernetes-list-type: atomic
                           maxItems: 500
                           type: array
@@ -1881,7 +1881,7 @@ spec:
                                 maxLength: 64
                                 type: string
                               restartedAt:
-                                description: Value of the annotation that restarts it.
+                                description: The annotation value that Kobe sets to restart the Deployment.
                                 minLength: 1
                                 maxLength: 64
                                 type: string
@@ -1891,7 +1891,7 @@ spec:
                               - replicaSet
                               - restartedAt
                         outdated:
-                          description: "For Replace: number of the group's outdated nodes outside the batch. If it grows, a new machine is outdated too, and Kobe reports `SettingsNotTaken`."
+                          description: How many of the group's nodes outside this batch still need replacing. Kobe records this to notice new machines that come up with the old settings.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
@@ -1918,7 +1918,7 @@ spec:
                                 maxLength: 64
                                 type: string
                               machineId:
-                                description: ID of its machine, by which it is recognized if its Node is deleted.
+                                description: ID of the machine, so that Kobe can find it after its Node is deleted.
                                 minLength: 1
                                 type: string
                               before:
@@ -1937,7 +1937,7 @@ spec:
                                     maximum: 2147483647
                                     type: integer
                                   affinityGroups:
-                                    description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
+                                    description: The complete list of the machine's affinity groups, which control its placement on hosts. Do not list CloudStack groups of type ExplicitDedication, because Kobe always keeps them.
                                     x-kubernetes-list-type: atomic
                                     maxItems: 64
                                     type: array
@@ -1947,7 +1947,7 @@ spec:
                                       maxLength: 256
                                       type: string
                                   image:
-                                    description: Image of the machine. Only a replacement changes it, never a restart.
+                                    description: Image of the machine. To change the image, Kobe must replace the machine.
                                     minLength: 1
                                     maxLength: 512
                                     type: string
@@ -1960,10 +1960,10 @@ spec:
                                 format: date-time
                                 type: string
                               withdrawn:
-                                description: Whether the node returns to service unchanged. A later batch may pick it again.
+                                description: Whether Kobe has put off this node's change and returns the node to service for now.
                                 type: boolean
                               surplus:
-                                description: "For Replace: whether this is a new node that failed or is not needed. Removing it does not count as progress."
+                                description: Whether this is a replacement node that Kobe removes again, because it failed or is not needed.
                                 type: boolean
                               stopped:
                                 description: Whether the machine was seen stopped, so that Kobe does not stop it again.
@@ -1973,7 +1973,7 @@ spec:
                                 enum:
                                   - Cluster
                                   - Node
-                                description: "Upgrades only: the step that may have been requested from the provider."
+                                description: "The upgrade step that is due on this node: the cluster-wide step, or the node's own."
                               restoreCause:
                                 description: The provider error returned when the new settings failed.
                                 maxLength: 512
@@ -2008,7 +2008,7 @@ spec:
                         - group
                         - nodes
                     freeze:
-                      description: "For Replace: the failure that froze the operation."
+                      description: The failure after which Kobe froze (paused) the replacement of nodes.
                       type: object
                       properties:
                         reason:
@@ -2025,7 +2025,7 @@ spec:
                           format: date-time
                           type: string
                         created:
-                          description: Whether Kobe has seen the freeze ConfigMap. If so, deleting it resumes the operation.
+                          description: Whether Kobe has seen the ConfigMap that freezes the operation. Deleting that ConfigMap resumes the operation.
                           type: boolean
                       required:
                         - reason
@@ -2038,7 +2038,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     retriedSkipped:
-                      description: "For Replace: whether the skipped nodes have been retried."
+                      description: Before a node replacement ends, Kobe tries the nodes that it skipped once more. This field records that the second try has begun.
                       type: boolean
                     lastBatchAt:
                       description: When the last batch ended. `bakeTime` counts from this time.
@@ -2049,7 +2049,7 @@ spec:
                       format: date-time
                       type: string
                     recoveryWaitSince:
-                      description: When the next batch started waiting for a recovery check.
+                      description: When the next batch started waiting for a health check with the role `Recovery`.
                       format: date-time
                       type: string
                     batches:
@@ -2059,7 +2059,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     repairs:
-                      description: Number of batches that had only dead nodes (see `repair.deadAfter`).
+                      description: Number of batches that only replaced or removed dead nodes (see `repair.deadAfter`).
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -2133,7 +2133,7 @@ spec:
                             maxLength: 253
                             type: string
                           pods:
-                            description: The first pods that were on it afterwards.
+                            description: Up to five pods seen on the uncordoned node.
                             x-kubernetes-list-type: atomic
                             maxItems: 5
                             type: array
@@ -2174,7 +2174,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           placed:
-                            description: How many of the controller's pods were scheduled. Kobe attributes further pods to a scale-up, not to the eviction.
+                            description: How many of the controller's pods were scheduled, so that Kobe can tell replacements from a scale-up.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
@@ -2209,18 +2209,18 @@ spec:
                             maxLength: 317
                             type: string
                           recovered:
-                            description: Whether the workload has regained its Ready pods since its last eviction. If so, Kobe does not wait for a later rollout of that workload.
+                            description: Whether the workload has as many Ready pods again as before Kobe evicted its pods.
                             type: boolean
                           recoveredAt:
-                            description: When the workload recovered. Pods created later are not attributed to the eviction.
+                            description: When the workload regained its Ready pods. Later pods do not count as replacements of evicted pods.
                             format: date-time
                             type: string
                           shortSince:
-                            description: When the operation began to wait because the recovered workload lost Ready pods again.
+                            description: When Kobe began to wait for this workload again, because the workload lost Ready pods after recovering.
                             format: date-time
                             type: string
                           sick:
-                            description: Whether a pod was already failing before its eviction. If so, Kobe does not wait for its replacement to be Ready.
+                            description: Whether a pod was already failing before Kobe evicted it. Kobe does not wait for that pod's replacement.
                             type: boolean
                           flapping:
                             description: How many of the workload's pods failed repeatedly before the first eviction.
@@ -2252,7 +2252,7 @@ spec:
                               - kind
                               - name
                           services:
-                            description: Services that select the workload's pods. If `owner` is not set, only Services that also select another workload or serve a webhook are listed.
+                            description: Some Services that select the workload's pods, recorded so that Kobe still knows them while the pods are missing.
                             x-kubernetes-list-type: atomic
                             maxItems: 8
                             type: array
@@ -2262,7 +2262,7 @@ spec:
                               maxLength: 64
                               type: string
                           primaryOf:
-                            description: Services that selected only the primary pod of a database, which was evicted. Kobe waits until each selects a Ready pod again.
+                            description: Services that pointed to a database's primary pod when Kobe evicted it. Kobe waits until each Service has a Ready pod again.
                             x-kubernetes-list-type: atomic
                             maxItems: 8
                             type: array
@@ -2275,7 +2275,7 @@ spec:
                           - uid
                           - ready
                     recoveriesAt:
-                      description: When a workload was last stored as recovered.
+                      description: When Kobe last recorded that an evicted workload had regained its Ready pods.
                       format: date-time
                       type: string
                     daemons:
@@ -2293,7 +2293,7 @@ spec:
                             maxLength: 64
                             type: string
                         generations:
-                          description: Generations of the DaemonSets when the last batch began.
+                          description: The `metadata.generation` of each DaemonSet, so that Kobe notices edits during the operation.
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - uid
@@ -2317,7 +2317,7 @@ spec:
                               - uid
                               - generation
                         nodes:
-                          description: The nodes, as they were when their batch began.
+                          description: The state of the DaemonSet pods on each node before its restart or upgrade.
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
@@ -2343,7 +2343,7 @@ spec:
                                   maxLength: 64
                                   type: string
                               lastStart:
-                                description: When a DaemonSet container last started on the node, before the change, by the node's clock.
+                                description: The latest start of a DaemonSet container before the node went down, so that Kobe can recognize restarted containers.
                                 format: date-time
                                 type: string
                             required:
@@ -2377,7 +2377,7 @@ spec:
                             format: date-time
                             type: string
                           seconds:
-                            description: Total seconds of its earlier periods without a Ready pod.
+                            description: Total length of the workload's outages that have ended.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
@@ -2387,7 +2387,7 @@ spec:
                           - name
                           - seconds
                     interrupted:
-                      description: Running pods of Jobs, and pods without a controller, on the drained nodes.
+                      description: "Pods whose work a drain cuts short: running pods of Jobs, and pods without a controller."
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid
@@ -2441,7 +2441,7 @@ spec:
                           - name
                           - budget
                     preempted:
-                      description: The latest Ready pods that the scheduler preempted to make room for the replacements of evicted pods.
+                      description: Ready pods that the scheduler recently preempted to make room for pods that Kobe moved.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid
@@ -2465,7 +2465,7 @@ spec:
                           - uid
                           - name
                     openBudgets:
-                      description: PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits until it allows them again, even in a repeated operation.
+                      description: PodDisruptionBudgets that allowed evictions when a batch began. If such a budget later allows none, Kobe waits for it to recover.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -2475,7 +2475,7 @@ spec:
                         maxLength: 317
                         type: string
                     changed:
-                      description: The latest nodes that this operation has changed without replacing them.
+                      description: The nodes that this operation most recently restarted or upgraded.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -2485,19 +2485,19 @@ spec:
                         maxLength: 253
                         type: string
                     soakingPod:
-                      description: UID of the moved pod that must stay Ready on a changed node, to show that the change works.
+                      description: UID of the pod with which Kobe tests that an updated node can run pods.
                       minLength: 1
                       maxLength: 64
                       type: string
                     soakUntil:
-                      description: The time until which `soakingPod` must stay Ready before other pods are moved. For Replace, it applies to the pods of the first batch.
+                      description: The first pods that moved to an updated node must stay Ready until this time, before Kobe moves more.
                       format: date-time
                       type: string
                     proven:
-                      description: Whether a moved pod has stayed Ready on a changed node for `pace.soakTime`.
+                      description: "Whether the update is known to work: an evicted pod's replacement has stayed Ready on an updated node for `pace.soakTime`."
                       type: boolean
                     watched:
-                      description: Nodes that the current and the last batch changed without replacing them, which Kobe watches for problems. Earlier nodes stay listed until `proven` is true.
+                      description: Recently restarted or upgraded nodes, which Kobe watches for signs that the change broke them.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -2513,7 +2513,7 @@ spec:
                             maxLength: 253
                             type: string
                           claimedAt:
-                            description: When its batch began.
+                            description: When Kobe began to work on the node.
                             format: date-time
                             type: string
                           taints:
@@ -2527,13 +2527,13 @@ spec:
                               maxLength: 334
                               type: string
                           verified:
-                            description: Whether the node has taken pods and passed its checks since the change.
+                            description: Whether the node has accepted pods and passed its checks since its update.
                             type: boolean
                         required:
                           - name
                           - claimedAt
                     serviceSoak:
-                      description: "The soak: a period throughout which the `Service` health checks must pass."
+                      description: A test period after pods move to an updated node. `Service` health checks must pass throughout.
                       type: object
                       properties:
                         stage:
@@ -2541,9 +2541,9 @@ spec:
                           enum:
                             - Trial
                             - Drain
-                          description: "Which period of passing `Service` checks this is. `Trial`: the one after the first pod has moved. `Drain`: the one after the other pods of that node have moved."
+                          description: "Kobe tests an updated node twice: after moving a single pod to it (`Trial`), and after the rest of that drain (`Drain`)."
                         since:
-                          description: When the period in which the `Service` checks must pass began. A failure restarts it.
+                          description: When the test period began. A failed `Service` health check restarts the period.
                           format: date-time
                           type: string
                         passed:
@@ -2553,7 +2553,7 @@ spec:
                         - stage
                         - since
                     serviceFailures:
-                      description: Failures of `Service` health checks during `serviceSoak`.
+                      description: Failures of `Service` health checks while Kobe tests an updated node.
                       type: object
                       properties:
                         count:
@@ -2575,14 +2575,14 @@ spec:
                         - lastAt
                         - cause
                     serviceProven:
-                      description: Whether the `Service` checks have passed both stages of `serviceSoak`.
+                      description: Whether the `Service` health checks kept passing after pods moved to an updated node.
                       type: boolean
                     failingSince:
                       description: When moved pods began to fail on changed nodes.
                       format: date-time
                       type: string
                     suspicion:
-                      description: Set once the change seems to have broken nodes. The operation will fail.
+                      description: Set when Kobe suspects that its update broke nodes. The operation will fail.
                       type: object
                       properties:
                         raisedBy:
@@ -2590,7 +2590,7 @@ spec:
                           enum:
                             - Node
                             - ServiceCheck
-                          description: "Why Kobe suspects that the change broke nodes. `Node`: the nodes take no pods or fail their own check. `ServiceCheck`: a `Service` health check fails. Absent if the reason is that moved pods fail."
+                          description: "Why Kobe suspects that its update broke nodes. `Node`: the nodes accept no pods or fail a node check. `ServiceCheck`: a `Service` health check fails. Absent: pods fail on the updated nodes."
                         nodes:
                           description: The nodes that the change seems to have broken.
                           x-kubernetes-list-type: atomic
@@ -2616,17 +2616,17 @@ spec:
                           maxLength: 512
                           type: string
                         pods:
-                          description: "For `ServiceCheck`: how many moved pods the suspect nodes had."
+                          description: How many pods had moved to the suspect nodes when a `Service` health check failed.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
                           type: integer
                         movedAt:
-                          description: "For `ServiceCheck`: when Kobe finished moving pods off the suspect nodes, to see whether the check then passes."
+                          description: When Kobe finished moving pods off the suspect nodes, to see whether the failing health check then passes.
                           format: date-time
                           type: string
                         waitUntil:
-                          description: Deadline for the failing pods to recover before Kobe moves them. Set if they may depend on pods that were waiting for a drained node.
+                          description: Until this time, Kobe lets the failing pods try to recover before it moves them to other nodes.
                           format: date-time
                           type: string
                         movingSince:
@@ -2652,7 +2652,7 @@ spec:
                         - controllers
                         - cause
                     restarted:
-                      description: Restarted external etcd machines, which have no Node to record the restart on.
+                      description: External etcd machines that Kobe has restarted. They have no Node to annotate.
                       x-kubernetes-list-type: atomic
                       maxItems: 250
                       type: array
@@ -2670,7 +2670,7 @@ spec:
                         minLength: 1
                         type: string
                     outcome:
-                      description: The outcome, recorded before the operation releases its nodes and the cluster.
+                      description: How the operation ends. Kobe records this before it cleans up and unlocks the cluster.
                       type: object
                       properties:
                         phase:
@@ -2745,7 +2745,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           affinityGroups:
-                            description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
+                            description: The complete list of the machine's affinity groups, which control its placement on hosts. Do not list CloudStack groups of type ExplicitDedication, because Kobe always keeps them.
                             x-kubernetes-list-type: atomic
                             maxItems: 64
                             type: array
@@ -2755,7 +2755,7 @@ spec:
                               maxLength: 256
                               type: string
                           image:
-                            description: Image of the machine. Only a replacement changes it, never a restart.
+                            description: Image of the machine. To change the image, Kobe must replace the machine.
                             minLength: 1
                             maxLength: 512
                             type: string
@@ -2774,7 +2774,7 @@ spec:
                         additionalProperties:
                           type: string
                       taints:
-                        description: Taints of the old node. The new node is not in service while another taint repels pods from it.
+                        description: Taints of the old node. Kobe waits until no other taint keeps pods off the new node.
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -2814,7 +2814,7 @@ spec:
                         minLength: 1
                         type: string
                       size:
-                        description: The size to return to.
+                        description: The size that the group returns to after the replacement.
                         format: int32
                         minimum: 0
                         maximum: 2147483647
@@ -2833,7 +2833,7 @@ spec:
                         format: date-time
                         type: string
                       taints:
-                        description: Taints of the group's old nodes. A new node is not in service while another taint repels pods from it.
+                        description: Taints of the group's old nodes. Kobe waits until no other taint keeps pods off a new node.
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -2858,7 +2858,7 @@ spec:
                       - peak
                       - startedAt
                 imageChanges:
-                  description: The last change of image in each group, by which a rollback is recognized.
+                  description: The last change of image in each group, so that Kobe can recognize a rollback.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - group
@@ -2919,7 +2919,7 @@ spec:
                     maxLength: 253
                     type: string
                 daemonSets:
-                  description: DaemonSets that were healthy when node replacement began, or Ready on a replaced node. A new node is in service once their pods are Ready on it.
+                  description: DaemonSets whose pods must be Ready on a replacement node before Kobe considers that node usable.
                   x-kubernetes-list-type: atomic
                   maxItems: 250
                   type: array
@@ -2950,7 +2950,7 @@ spec:
                         maxLength: 400
                         type: string
                       revision:
-                        description: Its revision at that time.
+                        description: The revision of the workload when it lost Ready pods.
                         minLength: 1
                         maxLength: 317
                         type: string
@@ -3008,7 +3008,7 @@ spec:
                           - kind
                           - name
                       services:
-                        description: Services that select the workload's pods. If `owner` is not set, only Services that also select another workload or serve a webhook are listed.
+                        description: Some Services that select the workload's pods, recorded so that Kobe still knows them while the pods are missing.
                         x-kubernetes-list-type: atomic
                         maxItems: 8
                         type: array
@@ -3018,7 +3018,7 @@ spec:
                           maxLength: 64
                           type: string
                       primaryOf:
-                        description: Services that selected only the primary pod of a database, which was evicted. Kobe waits until each selects a Ready pod again.
+                        description: Services that pointed to a database's primary pod when Kobe evicted it. Kobe waits until each Service has a Ready pod again.
                         x-kubernetes-list-type: atomic
                         maxItems: 8
                         type: array
@@ -3033,7 +3033,7 @@ spec:
                       - revision
                       - since
                 openBudgets:
-                  description: PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits until it allows them again, even in a repeated operation.
+                  description: PodDisruptionBudgets that allowed evictions when a batch began. If such a budget later allows none, Kobe waits for it to recover.
                   x-kubernetes-list-type: atomic
                   maxItems: 500
                   type: array
@@ -3043,7 +3043,7 @@ spec:
                     maxLength: 317
                     type: string
                 unverifiedNodes:
-                  description: Nodes that have not taken pods, or passed their checks, since an earlier operation changed them.
+                  description: Nodes that an earlier operation updated, and that have yet to accept pods or pass their checks.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -3059,7 +3059,7 @@ spec:
                         maxLength: 253
                         type: string
                       claimedAt:
-                        description: When its batch began.
+                        description: When Kobe began to work on the node.
                         format: date-time
                         type: string
                       taints:
@@ -3073,13 +3073,13 @@ spec:
                           maxLength: 334
                           type: string
                       verified:
-                        description: Whether the node has taken pods and passed its checks since the change.
+                        description: Whether the node has accepted pods and passed its checks since its update.
                         type: boolean
                     required:
                       - name
                       - claimedAt
                 unprovenNodes:
-                  description: Nodes with new settings or a new version on which no moved pod has stayed Ready yet, so the change is not known to work.
+                  description: Nodes that an earlier operation updated, but where Kobe has not yet seen an evicted pod's replacement stay Ready.
                   x-kubernetes-list-type: atomic
                   maxItems: 500
                   type: array
@@ -3089,7 +3089,7 @@ spec:
                     maxLength: 253
                     type: string
                 owedHooks:
-                  description: Nodes whose `AfterNode` hooks have failed. The next operation runs them before it takes another node down.
+                  description: Nodes whose `AfterNode` hooks have failed. The next operation reruns these hooks before it takes a node down.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -3115,12 +3115,12 @@ spec:
                           maxLength: 30
                           type: string
                       operation:
-                        description: UID of the operation in which they last failed.
+                        description: UID of the operation in which the hooks last failed.
                         minLength: 1
                         maxLength: 64
                         type: string
                       since:
-                        description: When that operation began.
+                        description: Start of the operation in which the hooks last failed.
                         format: date-time
                         type: string
                     required:
@@ -3129,7 +3129,7 @@ spec:
                       - operation
                       - since
                 jobWaits:
-                  description: Nodes whose long jobs an automatic operation was waiting for when it ended.
+                  description: Nodes whose long-running jobs Kobe was still waiting for when an automatic operation ended.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -3186,7 +3186,7 @@ spec:
                     - phase
                     - finishedAt
                 lastRefused:
-                  description: A request after `lastOperation` that touched no node, because its settings were refused or never stored.
+                  description: The latest operation that changed nothing because its settings were refused or never stored. Set only if newer than `lastOperation`.
                   type: object
                   properties:
                     name:
@@ -3250,7 +3250,7 @@ spec:
                       - name
                       - reason
                 policy:
-                  description: The state of automatic updates and restarts. Present if `spec.policy` enables either, or if the cluster is in a fleet.
+                  description: The state of automatic updates and restarts.
                   type: object
                   properties:
                     observedGeneration:
@@ -3288,16 +3288,16 @@ spec:
                         - Rolling
                         - Unhealthy
                         - Unknown
-                      description: The cluster's state in its fleet. Every state but `Healthy` counts against `maxUnavailableClusters`.
+                      description: The state that other clusters with the same fleet label see. Any state but `Healthy` counts against `maxUnavailableClusters`.
                     restarting:
-                      description: "In a fleet: whether a restart is due or running, which delays the restarts of later waves."
+                      description: Whether a node restart is due or running. Clusters with a higher `policy.wave` then delay their restarts.
                       type: boolean
                     restartedAt:
-                      description: "In a fleet: when the last restart was finished."
+                      description: When the last restart ended. Set only if the cluster has a fleet label.
                       format: date-time
                       type: string
                     waiting:
-                      description: Automatic restarts or updates that are due. Also present while the cluster cannot be read.
+                      description: Automatic restarts or updates that are due.
                       type: object
                       properties:
                         nodes:
@@ -3311,7 +3311,7 @@ spec:
                           format: date-time
                           type: string
                         stall:
-                          description: The current period in which automatic work makes no progress. It begins while a maintenance window is open, and ends when a node is finished.
+                          description: Set while automatic restarts or updates make no progress. Kobe clears it when a node is finished.
                           type: object
                           properties:
                             since:
@@ -3341,7 +3341,7 @@ spec:
                         - nodes
                         - since
                     nextWindow:
-                      description: When the next maintenance window opens that lasts at least `nodeTimeout`, the time that a batch may take. Absent while a batch may start.
+                      description: "When automatic work can next begin: the start of the next maintenance window that lasts at least `nodeTimeout`. Absent if work may begin now."
                       format: date-time
                       type: string
                     attempt:
@@ -3361,11 +3361,11 @@ spec:
                           maximum: 2147483647
                           type: integer
                         retryAt:
-                          description: Earliest time at which Kobe tries the same settings again. Set when the operation has ended.
+                          description: Earliest time at which Kobe starts another operation for the same settings.
                           format: date-time
                           type: string
                         reading:
-                          description: Hash of what the provider reported when a machine failed to apply its settings. Kobe does not retry until that report or the settings change.
+                          description: Hash of the provider's data at the time when a machine failed to get its new settings. Kobe retries only after that data or the settings change.
                           minLength: 1
                           maxLength: 64
                           type: string
@@ -3436,7 +3436,7 @@ spec:
                       - outOfDate
                       - unavailable
                 healthChecks:
-                  description: Results of `spec.healthChecks`, for previews. An operation does not rely on them.
+                  description: Latest results of `spec.healthChecks`. Only the preview of an operation uses this list.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -3463,11 +3463,11 @@ spec:
                         maxLength: 512
                         type: string
                       since:
-                        description: When `result` last changed, or when the current leader first reported it.
+                        description: When `result` last changed. A change of the operator's leader resets this time.
                         format: date-time
                         type: string
                       specHash:
-                        description: Hash of the check that gave the result. Previews ignore the result once the check is edited.
+                        description: Hash of the check's spec, so that Kobe can ignore the result after you edit the check.
                         minLength: 1
                         maxLength: 16
                         type: string
@@ -3490,7 +3490,7 @@ spec:
                       maxLength: 64
                       type: string
                     clusterStepDone:
-                      description: Whether the upgrade stopped after its cluster-wide step. If so, it counts as unfinished until every node runs the target version.
+                      description: Whether a stopped upgrade had already done its cluster-wide step. Such an upgrade is unfinished until every node runs the target version.
                       type: boolean
                   required:
                     - version
