@@ -19,7 +19,7 @@ const TopologySchema = object(
 )
 
 export const CapiSchema = withRules(
-  object('Cluster API: each member is a Cluster, from a ClusterClass or from the objects of its providers.', {
+  object('Runs each member as a Cluster API Cluster, built from a ClusterClass or from objects that you list.', {
     // `Type.Unsafe` hides the nested schema from the `Input` type. Without it, `ClusterPoolInput` would be nested too
     // deeply for the TypeScript compiler.
     topology: optional(Type.Unsafe<Static<typeof TopologySchema>>(TopologySchema)),

@@ -75,7 +75,7 @@ export const Reason = {
   PinLost: 'PinLost',
   /** Kobe rebuilt the pool's revision history from the Secrets that store its templates, for example after a restore from a backup. */
   HistoryRestored: 'HistoryRestored',
-  /** Kobe ignores a Secret with an old template, because the pool's history does not list that template. From a backup, restore these Secrets before the pool. */
+  /** Kobe ignores a Secret with an old template, because the pool's history does not list that template. When you restore a backup, restore the template Secrets before the pool. */
   TemplateNotAdopted: 'TemplateNotAdopted',
   /** The readiness gates were edited, but the pool is at `maxClusters`, so it cannot create a member to test them. */
   GatesUntested: 'GatesUntested',

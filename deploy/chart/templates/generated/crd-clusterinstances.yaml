@@ -223,7 +223,7 @@ spec:
                             - rule: has(self.claimName) != has(self.hostPath)
                               message: set either claimName or hostPath
                     capi:
-                      description: "Cluster API: each member is a Cluster, from a ClusterClass or from the objects of its providers."
+                      description: Runs each member as a Cluster API Cluster, built from a ClusterClass or from objects that you list.
                       type: object
                       properties:
                         topology:
@@ -1910,7 +1910,7 @@ spec:
                                 - rule: has(self.claimName) != has(self.hostPath)
                                   message: set either claimName or hostPath
                         capi:
-                          description: "Cluster API: each member is a Cluster, from a ClusterClass or from the objects of its providers."
+                          description: Runs each member as a Cluster API Cluster, built from a ClusterClass or from objects that you list.
                           type: object
                           properties:
                             topology:

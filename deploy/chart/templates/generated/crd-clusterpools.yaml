@@ -242,7 +242,7 @@ spec:
                               message: set either claimName or hostPath
                       default: {}
                     capi:
-                      description: "Cluster API: each member is a Cluster, from a ClusterClass or from the objects of its providers."
+                      description: Runs each member as a Cluster API Cluster, built from a ClusterClass or from objects that you list.
                       type: object
                       properties:
                         topology:
