@@ -29,7 +29,7 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       'run/plan-next',
       'strandedProblem(facts) ??',
       'pendingProblem(facts) ??',
-      'nodes-web-single',
+      'nodes-web-slow',
     ],
     ['the stored number falls', 'availability/records/records', 'Math.max(stored,', 'Math.max(0,', 'nodes-web-budget'],
     ['a scale-down is a loss', HEALTH, 'Math.min(before, workload.wanted) -', 'before -', 'nodes-web-shrunk'],
@@ -42,7 +42,7 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       SETS,
       'hasMembers(workload)) return 1',
       'hasMembers(workload)) return 9',
-      'rotation-web-set',
+      'nodes-web-set-five',
     ],
     [
       'a batch takes all nodes that a workload fits',
@@ -86,7 +86,7 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       DAMAGE,
       'const earlier = remainingDamage(facts)',
       "const earlier = phase === 'Succeeded' ? [] : remainingDamage(facts)",
-      'rotation-web-damage-0',
+      'rotation-web-damage',
     ],
     [
       'a new revision does not clear the damage',

@@ -45,6 +45,8 @@ export const SERVICE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   first: { ...SINGLE, startsFirst: true, minAvailable: 1 },
   'first-unready': { ...SINGLE, ...NEVER_READY, startsFirst: true },
   set: MEMBERS,
+  // Of three members, the majority rule alone lets only one go at a time. Of five, it would let two go.
+  'set-five': { ...MEMBERS, on: [1, 1, 2, 2, 2] },
   'set-refused': { ...MEMBERS, ...REFUSED },
   'set-pinned': { ...MEMBERS, on: [1, 1], trouble: 'pinned' },
   'set-shrunk': { ...MEMBERS, changes: ['scaleDown'] },
