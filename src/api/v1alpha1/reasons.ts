@@ -257,7 +257,7 @@ export const Reason = {
   HostFull: 'HostFull',
   /** The lease needs an up-to-date member, but all free members are outdated. `minReadyDuringUpgrade` keeps Kobe from replacing them yet. */
   UpgradeFloor: 'UpgradeFloor',
-  /** The pool creates no member for the lease, for example because the pool is paused or being deleted. */
+  /** The pool creates no member for the lease, for example because the pool is being deleted, or because it is paused and the lease asks for the newest template. */
   Paused: 'Paused',
   /** Only outdated members are free, and the lease does not accept outdated members. */
   OnlyStale: 'OnlyStale',
