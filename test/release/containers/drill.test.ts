@@ -182,6 +182,7 @@ describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
   })
 
   test('each worker has traffic, DNS, logs and exec, and a claim that keeps its data through a restart', async () => {
+    afterTest('kubectl delete pods,services on-worker-1 on-worker-2')
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
     for (const name of WORKERS) {
       const command = [
@@ -198,7 +199,9 @@ describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
         `kubectl run on-${name} --image shop:dev --overrides '${JSON.stringify({ spec })}'; kubectl expose pod on-${name} --port 80`,
       )
     }
-    const visit = (from: string, to: string) => `kubectl exec on-${from} -- timeout 5 wget -qO- http://on-${to}`
+    // The short name is also the pod's host name, under which it would reach itself before it is Ready.
+    const visit = (from: string, to: string) =>
+      `kubectl exec on-${from} -- timeout 5 wget -qO- http://on-${to}.default.svc.cluster.local`
     for (const from of WORKERS) {
       for (const to of WORKERS) await world.untilPrints(visit(from, to), 'boot')
       expect(await sh(`kubectl logs on-${from}`)).toBe('started')
@@ -211,7 +214,6 @@ describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
     await sh('kobe node power start worker-1')
     expect(await bootIds()).not.toBe(before)
     await world.untilPrints(visit('worker-2', 'worker-1'), 'boot\nboot')
-    await sh('kubectl delete pods,services on-worker-1 on-worker-2')
   })
 
   test('a crashed worker is reported, and starts again', async () => {
