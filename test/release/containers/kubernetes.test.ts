@@ -178,6 +178,7 @@ test.runIf(needs('podman', 'older-kubernetes'))(
   async () => {
     await using world = await startEngineWorld('podman')
     await world.follow('docs/guides/run-your-image.md')
-    await world.follow('docs/guides/move-from-kind.md', MIRROR)
+    // On a machine with cgroup v1, the guide's own `podman run` would add a warning to the output.
+    await world.follow('docs/guides/move-from-kind.md', MIRROR, 'PODMAN_IGNORE_CGROUPSV1_WARNING=1')
   },
 )
