@@ -594,7 +594,7 @@ spec:
                         maxLength: 512
                         type: string
                       summary:
-                        description: "During a drain: a short form of `message`, without pod names or causes."
+                        description: During a drain, this is `message` without pod names or causes.
                         maxLength: 512
                         type: string
                       podsLeft:

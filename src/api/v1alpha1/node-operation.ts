@@ -246,9 +246,7 @@ const OperationNodeSchema = object('A node that is in progress, failed or skippe
   step: choice(NODE_STEPS, 'The current step of the node.'),
   since: timestamp('When the node entered its current step.'),
   message: optional(text('What the node waits for, or why it failed.', { maxLength: 512 })),
-  summary: optional(
-    text('During a drain: a short form of `message`, without pod names or causes.', { maxLength: 512 }),
-  ),
+  summary: optional(text('During a drain, this is `message` without pod names or causes.', { maxLength: 512 })),
   podsLeft: optional(count('Number of pods that the drain has yet to move.')),
   cause: optional(NodeCauseSchema),
 })
