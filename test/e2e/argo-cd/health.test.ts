@@ -165,7 +165,8 @@ describe.runIf(needs('kubectl', 'lua'))("Argo CD's health scripts", { timeout: P
 
   test('a pool whose upgrade has failed is Degraded, also during a pause', async () => {
     await createPool('broken', shop('1'))
-    await seen('broken', isCurrent)
+    // The pool is Ready a moment before its addon is checked, and an undo needs a revision that has passed that check.
+    await seen<ClusterPool>('broken', ({ status }) => status?.workingSpecHash)
     await editPool('broken', { ...shop('stuck', { hasPod: true }), creatingTimeout: '3s' })
     const failed = await seen('broken', (pool) => reasonOf(pool, 'Stalled') === 'UpgradeFailed')
     expect(await judge(failed)).toEqual(health('Degraded', /revision 2 has failed.*kobe pool undo broken/))
