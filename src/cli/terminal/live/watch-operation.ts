@@ -99,12 +99,16 @@ export function causeText(
   return withoutCodes(result?.cause || message)
 }
 
-export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
+export function printResult(
+  { output, format }: CommandContext,
+  ended: OperationView | undefined,
+  { showsBasis = true } = {},
+): void {
   if (ended === undefined || format === 'json' || format === 'yaml') return
   const line = resultLine(ended)
   if (line) output.say('', line, 'strong')
   const basis = describeBasis(ended)
-  if (basis) output.say('', `${basis}.`)
+  if (basis && showsBasis) output.say('', `${basis}.`)
   printGaps(output, ended)
 }
 

@@ -158,7 +158,7 @@ function requireUnblocked({ batches }: RolloutPlan, workers: number, isCareful: 
       REFUSED,
       `the drain of ${node.name} would fail: ${finding.message}`,
       finding.kind === 'ZeroBudget' && !isCareful
-        ? 'let the budget allow an eviction; like `kubectl drain`, a drill starts no pod first unless you add --careful'
+        ? 'let the budget allow an eviction; or set the start-first annotation and also add --careful, because a plain drill ignores that annotation, as `kubectl drain` does'
         : 'remove that cause, and run the drill again',
     )
   const more = workers + 2 > MAX_REAL_NODES ? 'run fewer replicas' : `start the cluster with --nodes ${workers + 2}`

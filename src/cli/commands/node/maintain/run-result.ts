@@ -55,7 +55,8 @@ export function printRunResult(run: Run, result: RunResult, ended: OperationView
   }
   printSystems(context, result)
   output.line()
-  printResult(context, ended)
+  // A drill is judged by its requests, so what the restarts were judged by would mislead.
+  printResult(context, ended, { showsBasis: run.store.record.options.drill === undefined })
   // The workloads that are still down are printed here if the operation was cut short, because it then has no result that would name them.
   const down = ended === undefined ? namesOfOngoingGaps(run.runner.operation?.status?.gaps) : []
   if (down.length > 0) output.say('', `Down: ${named(down)}.`, 'busy')
