@@ -16,11 +16,9 @@ import type { RunStore } from '../../../../operator/maintain/run-store.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { runWithOutput } from './node-command.ts'
 import { askTimeoutMs } from './request.ts'
-import type { Session } from './session.ts'
+import { isText, refusal, type Session } from './session.ts'
 
 type AskingSession = Session & { readonly store: RunStore }
-
-import { isText, refusal } from './session.ts'
 
 const AT_A_TIME = 4
 const MAX_LINES = 10_000
