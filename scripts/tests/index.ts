@@ -12,7 +12,7 @@ import { provideTool, type ToolName } from '../assets/tools.ts'
 import { readLastRun, saveFailed, saveFinished, saveLastRun, saveUnfinished } from './history.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
 import { filesAndChecksIn, type Stage } from './phases.ts'
-import { beginReleasePart, fullRunPart } from './release-parts.ts'
+import { beginPass, fullRunName, isReleaseFile } from './release-passes.ts'
 import type { Result } from './reporter.ts'
 import { parseRequest, type Request } from './request.ts'
 import { giveSecondChance } from './second-chance.ts'
@@ -87,6 +87,16 @@ function noteTimes(stage: string, results: readonly Result[], run: { seconds: nu
   console.log(`== ${stage} took ${run.seconds} s${recorded ? ` (recorded: ${recorded} s)` : ''}`)
 }
 
+/** Returns the function that records the passes of those files that belong to the release tier. */
+function beginReleaseFiles(files: readonly string[]): (results: readonly Result[]) => void {
+  const recorders = new Map(files.filter(isReleaseFile).map((file) => [file, beginPass(file)]))
+  return (results) => {
+    // A failure outside of every file, such as an unhandled error, may have come from any of them.
+    if (hasFailed(results.filter(({ name }) => !files.includes(name)))) return
+    for (const { name } of results.filter(isClean)) recorders.get(name)?.()
+  }
+}
+
 async function runStage(stage: Stage, request: Request): Promise<Result[]> {
   const { isChosen, testNamePattern } = request
   const files = stage.files.filter(isChosen)
@@ -96,12 +106,12 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
   console.log(`\n== ${stage.name} (test files: ${files.length})`)
   provide(files.flatMap(toolsOf))
   const isWhole = files.length === stage.files.length && testNamePattern === undefined
-  const recordPass = isWhole && stage.isReleasePart ? beginReleasePart(stage.name) : undefined
+  const recordPasses = beginReleaseFiles(testNamePattern === undefined ? files : [])
   const results = await Promise.all([
     runFiles(stage.tiers, files, request, stage.hasLowPriority ? LOW_PRIORITY : []),
     runStaticChecks(Object.fromEntries(checks)),
   ]).then((both) => both.flat())
-  if (results.every(isClean)) recordPass?.()
+  recordPasses(results)
   noteTimes(stage.name, results, { seconds: secondsSince(began), isWhole })
   // A run that is interrupted later keeps what it has found.
   const started = [...files, ...checks.map(([name]) => name)]
@@ -150,7 +160,7 @@ function prepare(request: Request): void {
 function beginFullRun(request: Request): (() => void) | undefined {
   const isPartial = request.hasNames || request.failed || request.testNamePattern !== undefined
   if (!request.all || isPartial || request.phases.length === 0) return undefined
-  return beginReleasePart(fullRunPart(request.shard))
+  return beginPass(fullRunName(request.shard))
 }
 
 async function main(args: string[]): Promise<number> {

@@ -1,8 +1,8 @@
 /** What each test command runs, and what runs beside what. */
 import { type Checks, DECLARATIONS_CHECK, GATE_CHECKS, QUICK_CHECKS } from './checks.ts'
 import { LEFT_TO_THE_GATE, SLOW_GATE_FILES } from './gate.ts'
-import { RELEASE_PARTS } from './release-parts.ts'
-import { filesOf, isInSuite, QUEUE_TIERS, QUICK_TIERS, SUITE_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
+import { filesOfPart, RELEASE_PARTS } from './release-parts.ts'
+import { filesOf, QUEUE_TIERS, QUICK_TIERS, SUITE_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
 
 export interface Stage {
   readonly name: string
@@ -11,7 +11,6 @@ export interface Stage {
   /** They run beside the files. */
   readonly checks?: Checks
   readonly hasLowPriority?: boolean
-  readonly isReleasePart?: boolean
 }
 
 /** Stages that run at the same time. */
@@ -59,10 +58,7 @@ export const ciPhases = (): Phase[] => [...quickPhases(), ...slowPhases()]
 export const filesOutsideGate = (): string[] => filesIn(slowPhases()).filter((file) => !SLOW_GATE_FILES.includes(file))
 
 const releasePhases = (): Phase[] =>
-  Object.keys(RELEASE_PARTS).map((name) => {
-    const files = filesOf('release').filter((file) => isInSuite(file, `${name}/`))
-    return [stage(['release'], { name, files, isReleasePart: true })]
-  })
+  Object.keys(RELEASE_PARTS).map((name) => [stage(['release'], { name, files: filesOfPart(name) })])
 
 /** A name finds its files also outside of a command's fixed set. */
 export const COMMANDS: Readonly<Record<string, (hasNames: boolean) => readonly Phase[]>> = {

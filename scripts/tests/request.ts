@@ -2,7 +2,8 @@
 import { parseArgs } from 'node:util'
 import { readFailed } from './history.ts'
 import { COMMANDS, filesAndChecksIn, filesIn, filesOutsideGate, type Phase } from './phases.ts'
-import { fullRunPart, RELEASE_PARTS, standingOf } from './release-parts.ts'
+import { RELEASE_PARTS } from './release-parts.ts'
+import { fullRunName, standingOf } from './release-passes.ts'
 import { filesOf, isInSuite, TIER_NAMES } from './tiers.ts'
 import { RECORD, readTimes, splitIntoShards } from './times.ts'
 
@@ -39,9 +40,8 @@ function phasesLeft(phases: readonly Phase[], command: string, options: Options)
   const { all, shard, resume } = options
   // The shards of a full run include `npm test`, so that their passes add up to a pass of everything.
   const leavesNpmTest = command === 'ci' && (options['after-npm-test'] || (shard !== undefined && !all))
-  return phases
-    .slice(leavesNpmTest ? 1 : 0)
-    .filter(([first]) => !resume || !standingOf(all ? fullRunPart(shard) : (first?.name ?? '')).isCurrent)
+  if (resume && all && standingOf(fullRunName(shard)).isCurrent) return []
+  return phases.slice(leavesNpmTest ? 1 : 0)
 }
 
 /** @throws Error if the arguments are wrong */
@@ -62,6 +62,7 @@ export function parseRequest(args: string[]) {
     shardOf(offered, values.shard),
     hasNames ? named(filesIn(allPhases), names, command) : offered,
     values.failed ? readFailed() : offered,
+    values.resume && !values.all ? offered.filter((file) => !standingOf(file).isCurrent) : offered,
   ]
   const isChosen = (name: string): boolean => choices.every((choice) => choice.includes(name))
   return { ...values, command, phases, isChosen, leftToFullRun, repeat: Number(values.repeat), hasNames }

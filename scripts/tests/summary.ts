@@ -2,7 +2,8 @@
 
 import { plural } from '../../src/base/plural.ts'
 import type { Run } from './history.ts'
-import { fullRunPart, releaseAdvice, releaseStandings, standingOf } from './release-parts.ts'
+import { releaseAdvice } from './release-parts.ts'
+import { fullRunName, releaseStandings, standingOf } from './release-passes.ts'
 import type { Result } from './reporter.ts'
 import type { Request } from './request.ts'
 import { flakyNotices } from './second-chance.ts'
@@ -33,7 +34,7 @@ function printSlowest(results: readonly Result[]): void {
 function printNotices({ command, since, leftToFullRun }: Request): void {
   if (leftToFullRun.length > 0)
     console.log(`The gate left ${plural(leftToFullRun.length, 'file')} to \`.ci/run --all\`.`)
-  if (command === 'ci') console.log(`The full run ${standingOf(fullRunPart()).text}.`)
+  if (command === 'ci') console.log(`The full run ${standingOf(fullRunName()).text}.`)
   if (command === 'ci') console.log(releaseAdvice(since))
   if (command === 'release') console.log(releaseStandings())
   for (const notice of flakyNotices()) console.log(`\n${notice}`)

@@ -177,20 +177,32 @@ test('--failed runs the files of an interrupted run', async () => {
   expect((await command('suites', '--failed')).last).toBe('1 passed, 0 failed')
 })
 
-test('the release tier resumes with the parts that failed or changed', async () => {
-  const { command, runs, head, write, commit } = await createRepository({
+test('the release tier resumes with the files that failed or whose paths changed', async () => {
+  const { dir, command, runs, head, write, commit } = await createRepository({
     'release/k3s/a': PASSES,
     'release/capi/a': WRONG,
+    'release/capi/b': PASSES,
   })
   const { log } = await command('release')
-  expect(log).toContain(`k3s         last passed at ${head}, and is unchanged`)
-  expect(log).toContain('capi        has no recorded pass')
-  expect((await command('release', '--resume')).code).toBe(0)
-  expect(runs()).toEqual([1, 2])
+  expect(log).toContain('k3s         has passed, and is unchanged')
+  expect(log).toContain('capi        has 1 of 2 files left: test/release/capi/a.test.ts has no recorded pass')
+  write('test/release/capi/a.test.ts', `${readFileSync(join(dir, 'test/release/capi/a.test.ts'))}\n`)
+  await commit()
+  expect((await command('release', '--resume')).log).toContain('capi        has passed, and is unchanged')
+  expect(runs()).toEqual([1, 2, 1])
   write('src/backends/k3s/new.ts', '')
-  const next = await commit()
-  expect((await command('release', '--resume')).log).toContain(`k3s         last passed at ${next}`)
-  expect(runs()).toEqual([2, 2])
+  await commit()
+  const oneTitle = await command('release', 'k3s', '-t', 't')
+  expect(oneTitle.log).toContain(`k3s/a.test.ts last passed at ${head}, before changes to 1 file`)
+  expect((await command('release', '--resume')).log).toContain('k3s         has passed, and is unchanged')
+  expect(runs()).toEqual([3, 2, 1])
+})
+
+test('an unhandled error records no file of its release part', async () => {
+  const rejects = `test('t', () => { Promise.reject(new Error('lost')) })`
+  const { command } = await createRepository({ 'release/k3s/a': PASSES, 'release/k3s/b': rejects })
+  const log = expect.stringContaining('k3s         has 2 of 2 files left')
+  expect(await command('release')).toMatchObject({ code: 1, log })
 })
 
 test('the gate counts what it leaves out, and a full run is recorded once all of its shards have passed', async () => {
