@@ -66,7 +66,8 @@ describe.runIf(needs('kubectl', 'kubernetes'))(`CRDs on a real API server`, () =
     for (const name of ['cp', 'ci', 'cl', 'bc', 'ap', 'mc', 'nop', 'ks', 'kobe']) {
       expect(await raw(['get', name, '-A'])).toMatchObject({ code: 0, stderr: 'No resources found\n' })
     }
-    expect(await kubectl('explain', 'clusterpool.spec.upgradePolicy.maxSurge')).toContain('above the warm target')
+    const maxSurge = await kubectl('explain', 'clusterpool.spec.upgradePolicy.maxSurge')
+    expect(maxSurge).toContain('How many extra members the pool may create')
   })
 
   it('accepts every example under strict validation', async () => {
