@@ -71,9 +71,13 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
 
 export const filesOfPart = (part: string): string[] => filesOf('release').filter((file) => isInSuite(file, `${part}/`))
 
+/** `matchesGlob` compiles its pattern at every call, and an old pass has thousands of changed paths. */
+const matches = (path: string, pattern: string): boolean =>
+  path.startsWith(pattern.replace(/[*{].*/, '')) && matchesGlob(path, pattern)
+
 export const callsFor = (part: string, path: string): boolean =>
   (path.startsWith('test/release/') && isInSuite(path, `${part}/`)) ||
-  (RELEASE_PARTS[part] ?? []).some((pattern) => matchesGlob(path, pattern))
+  (RELEASE_PARTS[part] ?? []).some((pattern) => matches(path, pattern))
 
 export const partsFor = (changed: readonly string[]): string[] =>
   Object.keys(RELEASE_PARTS).filter((part) => changed.some((path) => callsFor(part, path)))

@@ -19,16 +19,24 @@ export const fullRunName = (shard?: string): string => (shard === undefined ? FU
 
 export const isReleaseFile = (path: string): boolean => path.startsWith('test/release/') && path.endsWith('.test.ts')
 
-function outdates(name: string, path: string): boolean {
-  // A fix to one test file leaves the passes of the other files valid.
-  if (isReleaseFile(name))
-    return isReleaseFile(path) ? path === name : partsFor([name]).some((part) => callsFor(part, path))
-  // The recorded times decide which files a shard has.
-  return join(ROOT, path) === RECORD ? name !== FULL_RUN : join(ROOT, path) !== PASSES
+/** All files of a part ask about the same paths. */
+const verdicts = new Map<string, boolean>()
+
+function isPathOf(part: string, path: string): boolean {
+  const key = `${part} ${path}`
+  if (!verdicts.has(key)) verdicts.set(key, callsFor(part, path))
+  return verdicts.get(key) === true
 }
 
-const changesFor = (name: string, commit: string): string[] | undefined =>
-  changesSince(commit)?.filter((path) => outdates(name, path))
+function changesFor(name: string, commit: string): string[] | undefined {
+  const changed = changesSince(commit)
+  // The recorded times decide which files a shard has.
+  if (!isReleaseFile(name))
+    return changed?.filter((path) => (join(ROOT, path) === RECORD ? name !== FULL_RUN : join(ROOT, path) !== PASSES))
+  const parts = partsFor([name])
+  // A fix to one test file leaves the passes of the other files valid.
+  return changed?.filter((path) => (isReleaseFile(path) ? path === name : parts.some((part) => isPathOf(part, path))))
+}
 
 /** Returns the names of all shards of the run that a shard belongs to. Other names have none. */
 function shardsBeside(name: string): string[] {
