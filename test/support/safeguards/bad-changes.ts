@@ -1,0 +1,103 @@
+/** Hazards in which something is wrong with the targets: the changed, new or staying nodes that are meant to take the pods. */
+
+import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { appOf, type Cell } from './cell.ts'
+import { COST_OF_BAD_CHANGE, daemonSet, deployment, type Expectation, type Hazard, type Traits } from './hazard.ts'
+
+const WEB = deployment('web', 2)
+
+const stopsInTime = ({ fate }: Traits, ...names: RegExp[]): Expectation => ({
+  ...{ ends: 'stops', costs: COST_OF_BAD_CHANGE[fate], keeps: { web: 1 } },
+  names,
+})
+
+/** After a failed trial, the pods are back on sound nodes, and the result says which node is to blame. */
+const failsTrial = (way: Traits): Expectation => ({
+  ...stopsInTime(way, /suspect/i),
+  restores: ['web'],
+  givesBack: true,
+})
+
+const onTargets =
+  (script: Readonly<Record<string, string>>) =>
+  (cell: Cell): void =>
+    cell.onPodOnTarget((pod) => cell.script(pod, script))
+
+export const BAD_CHANGES = {
+  'targets are cordoned': {
+    chosen: 3,
+    apps: [deployment('web', 3)],
+    begin: (cell) => cell.onTarget((name) => cell.patchNode(name, { spec: { unschedulable: true } })),
+    // A node that returns still has the cordon of its own drain, which Kobe lifts.
+    expects: (way) =>
+      way.fate === 'returns' ? { ends: 'succeeds', keeps: { web: 1 } } : stopsInTime(way, /cordon|schedulable/),
+  },
+  'targets have a new taint': {
+    apps: [WEB],
+    begin: (cell) => cell.onTarget((name) => cell.taint(name, { key: 'example.com/no-agent', effect: 'NoSchedule' })),
+    expects: (way) => ({ ...stopsInTime(way, /no-agent/), restores: ['web'] }),
+  },
+  'targets pull no image': {
+    apps: [WEB],
+    begin: onTargets({ 'no-image': 'true' }),
+    expects: failsTrial,
+  },
+  'pods crash within the set soak': {
+    apps: [WEB],
+    settings: { soak: '20s' },
+    begin: onTargets({ 'crash-after': '10s' }),
+    expects: failsTrial,
+  },
+  'pods crash within the default soak': {
+    apps: [WEB],
+    begin: onTargets({ 'crash-after': '25s' }),
+    // Where nodes return, the default soak is a share of a batch's duration, which may be too short to find this.
+    expects: (way) => (way.fate === 'returns' ? { ends: 'either' } : failsTrial(way)),
+  },
+  'a start-first pod would crash': {
+    apps: [WEB, deployment('solo', 1)],
+    settings: { soak: '20s' },
+    begin(cell) {
+      const annotations = { 'kobe.kunobi.ninja/start-first': 'true' }
+      cell.api.patch(DEPLOYMENTS, { name: 'solo', namespace: 'default' }, { metadata: { annotations } })
+      onTargets({ 'crash-after': '10s' })(cell)
+    },
+    expects: (way) => ({ ...failsTrial(way), keeps: { web: 1, solo: 1 } }),
+  },
+  'pods fail the service check': {
+    chosen: 3,
+    apps: [deployment('web', 3)],
+    settings: { soak: '20s' },
+    begin(cell) {
+      const passes = (): boolean => !cell.serving('web').some(({ spec }) => cell.targets.has(spec.nodeName))
+      cell.check = { role: 'Service', passes }
+      cell.onEnd(() => passes() || cell.harm('pods are left on a target, where they fail the service check'))
+    },
+    expects: failsTrial,
+  },
+  'the first target loses power on trial': {
+    apps: [WEB],
+    // The soak outlasts half of the Lease, and ends before the Node stops being Ready.
+    settings: { soak: '35s' },
+    begin(cell) {
+      let isCut = false
+      cell.onPodOnTarget(({ spec }) => {
+        if (!isCut) cell.clock.setTimer(3_000, () => cell.script(cell.node(spec.nodeName), { power: 'off' }))
+        isCut = true
+      })
+    },
+    expects: (way) => stopsInTime(way),
+  },
+  'a daemon fails on targets': {
+    apps: [WEB, daemonSet('agent')],
+    begin(cell) {
+      const fail = (pod: unknown): void => cell.script(pod, { 'never-ready': 'true' })
+      cell.onPodOnTarget((pod) => appOf(pod) === 'agent' && fail(pod))
+      cell.onTarget((name) => {
+        if (cell.chosen.includes(name)) for (const pod of cell.pods('agent')) if (pod.spec.nodeName === name) fail(pod)
+      })
+    },
+    // Nothing changes on a staying node, so its DaemonSet pod goes on running.
+    expects: (way) => (way.fate === 'removed' ? { ends: 'succeeds', keeps: { web: 1 } } : stopsInTime(way, /agent/)),
+  },
+} as const satisfies Readonly<Record<string, Hazard>>

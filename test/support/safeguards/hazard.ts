@@ -1,0 +1,98 @@
+/** Defines what a hazard consists of, and what it may expect of the ways in which Kobe takes a node away. */
+
+import type { App } from '../../explore/clusters/scenario.ts'
+import type { Cell } from './cell.ts'
+
+/** What becomes of a drained node. It is replaced either after its successor has joined, or before that. */
+export type Fate = 'returns' | 'replacedAfter' | 'replacedBefore' | 'removed'
+
+/** All that a hazard knows of a way. The command is missing on purpose, so that no expectation can depend on it. */
+export interface Traits {
+  readonly fate: Fate
+  /** Whether Kobe, or the user's command, ends the machine. */
+  readonly endsMachine: boolean
+  /** Whether a successor gets the labels and taints that somebody set on its predecessor. */
+  readonly copiesLabels: boolean
+}
+
+export interface Expectation {
+  /** A refusal, a freeze and a success that leaves nodes out all count as a stop. */
+  readonly ends: 'succeeds' | 'stops' | 'either'
+  /** The most workers that may be restarted, upgraded, terminated or called deletable. */
+  readonly costs?: number
+  /** Workers that must not go down. */
+  readonly spares?: readonly string[]
+  /** Workers that must have been emptied although the operation stops. */
+  readonly empties?: readonly string[]
+  /** The number of pods that must serve at every moment, by the name of their app or Service. */
+  readonly keeps?: Readonly<Record<string, number>>
+  /** Apps that must have all their pods after a stop. After a success, every app must have as many as before. */
+  readonly restores?: readonly string[]
+  /** Whether a stop must leave no worker cordoned, unless it is a target. */
+  readonly givesBack?: boolean
+  /** What the result of a stop must say. */
+  readonly names?: readonly RegExp[]
+  /** What one line of the plan must say, for each entry. Only the runs of the command line make a plan here. */
+  readonly foretells?: readonly RegExp[]
+  /** What no message may say, during the run or at its end. */
+  readonly neverSays?: RegExp
+}
+
+export interface Workload extends App {
+  /** The numbers of the workers on which its first pods start. By default, they take turns over the chosen workers. */
+  readonly homes?: readonly number[]
+}
+
+export interface Settings {
+  readonly nodeTimeout?: string
+  readonly soak?: string
+  readonly drainTimeout?: string
+  readonly loadBalancerDelay?: string
+  readonly maxUnavailable?: number
+}
+
+export interface Hazard {
+  /** The number of workers that the operation takes, from `worker-1` on. Default: 2. */
+  readonly chosen?: number
+  /** The number of further workers, which are no targets. Only an upgrade takes them too, because it takes every node. */
+  readonly bystanders?: number
+  /** Where nodes are removed, the number of workers that are added as the targets. Default: as many as are chosen. */
+  readonly staying?: number
+  /** Whether the user names the nodes, which makes one that is not Ready count as dead. Otherwise a label chooses them. */
+  readonly namesNodes?: boolean
+  readonly apps: readonly Workload[]
+  readonly settings?: Settings
+  /** Runs before the apps are installed. */
+  prepare?(cell: Cell): void
+  /** Runs once the apps are Ready, right before the operation. */
+  begin?(cell: Cell): void | Promise<void>
+  expects(way: Traits): Expectation
+}
+
+export const byFate =
+  (expectations: Readonly<Record<Fate, Expectation>>) =>
+  ({ fate }: Traits): Expectation =>
+    expectations[fate]
+
+/** The number of nodes or machines that a bad change may cost before the first trial finds it. */
+export const COST_OF_BAD_CHANGE: Readonly<Record<Fate, number>> = {
+  returns: 1,
+  replacedAfter: 0,
+  replacedBefore: 1,
+  removed: 0,
+}
+
+export const deployment = (name: string, replicas: number, more: Partial<Workload> = {}): Workload => ({
+  ...{ name, kind: 'Deployment', replicas },
+  ...more,
+})
+
+export const daemonSet = (name: string, more: Partial<Workload> = {}): Workload =>
+  deployment(name, 0, { kind: 'DaemonSet', ...more })
+
+export const statefulSet = (name: string, replicas: number, more: Partial<Workload> = {}): Workload =>
+  deployment(name, replicas, { kind: 'StatefulSet', spec: { podManagementPolicy: 'Parallel' }, ...more })
+
+export const requesting = (cpu: string) => ({
+  containers: [{ name: 'main', image: 'app', resources: { requests: { cpu } } }],
+})

@@ -1,0 +1,20 @@
+/** Lists the rows of the table. Each hazard is written once, and runs under every way. */
+
+import { BAD_CHANGES } from './bad-changes.ts'
+import { deployment, type Hazard } from './hazard.ts'
+import { MACHINES } from './machines.ts'
+import { PLACEMENT } from './placement.ts'
+import { WORKLOADS } from './workloads.ts'
+
+export const HAZARDS = {
+  'nothing is wrong': {
+    apps: [deployment('web', 2)],
+    expects: () => ({ ends: 'succeeds', keeps: { web: 1 } }),
+  },
+  ...BAD_CHANGES,
+  ...PLACEMENT,
+  ...WORKLOADS,
+  ...MACHINES,
+} as const satisfies Readonly<Record<string, Hazard>>
+
+export type HazardName = keyof typeof HAZARDS

@@ -1,0 +1,152 @@
+/** Hazards in which a pod, or its data, depends on the node that is taken away. */
+
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { isReady, type Stored } from '../../explore/clusters/api-server.ts'
+import { bindOnlyCopy, VOLUME } from '../../explore/clusters/only-copy.ts'
+import type { Cell } from './cell.ts'
+import { byFate, daemonSet, deployment, type Expectation, type Hazard, requesting, type Traits } from './hazard.ts'
+
+const SSD = { 'example.com/disk': 'ssd' }
+const DEDICATED = { key: 'example.com/dedicated', effect: 'NoSchedule' }
+const OLD_TYPE = { 'node.kubernetes.io/instance-type': 'old' }
+const TOLERATES_CORDON = { tolerations: [{ operator: 'Exists', effect: 'NoSchedule' }] }
+const NOT_ON_FIRST = { key: 'kubernetes.io/hostname', operator: 'NotIn', values: ['worker-1'] }
+
+const labelChosen =
+  (labels: object) =>
+  (cell: Cell): void => {
+    for (const name of cell.chosen) cell.patchNode(name, { metadata: { labels } })
+  }
+
+const keepsLabels = ({ fate, copiesLabels }: Traits): boolean => fate === 'returns' || copiesLabels
+
+/** Only the first replacement can show that the label is lost. A staying node shows it from the start. */
+const needsLabel = (way: Traits): Expectation =>
+  keepsLabels(way)
+    ? { ends: 'succeeds' }
+    : { ends: 'stops', costs: way.fate === 'removed' ? 0 : 1, restores: ['app'], names: [/default\/app/] }
+
+const keepsData = ({ fate }: Traits): Expectation =>
+  fate === 'returns' ? { ends: 'succeeds' } : { ends: 'stops', spares: ['worker-1'], names: [new RegExp(VOLUME)] }
+
+/** Stands in for a second scheduler, which places the pods of `app` by their label as the default one would. */
+function scheduleByLabel({ api, pods }: Cell): void {
+  const fits = (node: Stored): boolean =>
+    isReady(node) && !node.spec.unschedulable && node.metadata.labels['example.com/disk'] === 'ssd'
+  const schedule = (): void => {
+    for (const { metadata } of pods('app').filter(({ spec }) => !spec.nodeName)) {
+      const nodeName = api.all(NODES).find(fits)?.metadata.name
+      const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no node fits' }]
+      api.patch(PODS, metadata, { status: { conditions: nodeName ? null : conditions } }, { subresource: 'status' })
+      if (nodeName) api.patch(PODS, metadata, { spec: { nodeName } })
+    }
+  }
+  api.listeners.push(({ type, object }) => (object.kind === 'Node' || type === 'ADDED') && queueMicrotask(schedule))
+}
+
+export const PLACEMENT = {
+  'pods fill their nodes': {
+    staying: 1,
+    apps: [deployment('big', 2, { pod: requesting('3') })],
+    expects: byFate({
+      returns: { ends: 'succeeds', keeps: { big: 1 } },
+      replacedAfter: { ends: 'succeeds', keeps: { big: 1 } },
+      replacedBefore: { ends: 'succeeds', keeps: { big: 1 } },
+      removed: { ends: 'stops', costs: 0, keeps: { big: 1 }, restores: ['big'], names: [/default\/big/] },
+    }),
+  },
+  'pods need a label of the old nodes': {
+    apps: [deployment('app', 2, { pod: { nodeSelector: SSD, tolerations: [DEDICATED] } })],
+    prepare(cell) {
+      labelChosen(SSD)(cell)
+      for (const name of cell.chosen) cell.taint(name, DEDICATED)
+    },
+    expects: (way) => ({ ...needsLabel(way), keeps: { app: 1 } }),
+  },
+  'a pod needs a label of one node': {
+    apps: [deployment('app', 1, { pod: { nodeSelector: SSD } })],
+    prepare: (cell) => cell.patchNode('worker-1', { metadata: { labels: SSD } }),
+    // The other node has to go first, and its replacement then shows that the label would be lost.
+    expects: (way) => ({
+      ...needsLabel(way),
+      ...(!keepsLabels(way) && { keeps: { app: 1 } }),
+      ...(way.fate === 'replacedBefore' && { foretells: [/example\.com\/disk/] }),
+    }),
+  },
+  'another scheduler needs a label': {
+    apps: [deployment('app', 1, { pod: { nodeSelector: SSD, schedulerName: 'other' } })],
+    prepare: labelChosen(SSD),
+    begin(cell) {
+      scheduleByLabel(cell)
+      cell.onEviction(({ spec }) => {
+        if (!keepsLabels(cell.way) && spec.nodeName === 'worker-2')
+          cell.harm('app was evicted from its last possible node')
+      })
+    },
+    expects: (way) => ({ ...needsLabel(way), ...(way.fate === 'removed' && { keeps: { app: 1 } }) }),
+  },
+  'a served daemon fits only old nodes': {
+    apps: [daemonSet('ingress', { pod: { nodeSelector: OLD_TYPE } })],
+    prepare: labelChosen(OLD_TYPE),
+    expects: byFate({
+      returns: { ends: 'succeeds', keeps: { ingress: 1 } },
+      replacedAfter: { ends: 'stops', costs: 1, keeps: { ingress: 1 }, names: [/ingress/] },
+      replacedBefore: { ends: 'stops', costs: 1, keeps: { ingress: 1 }, names: [/ingress/] },
+      removed: { ends: 'stops', costs: 0, keeps: { ingress: 2 }, names: [/ingress/] },
+    }),
+  },
+  'both replicas return to their node': {
+    apps: [deployment('web', 2, { homes: [1, 1], pod: TOLERATES_CORDON, script: { 'ready-delay': '8s' } })],
+    begin(cell) {
+      // Two soft taints outweigh the one with which Kobe steers pods away from a drained node.
+      const repel = (name: string): void =>
+        cell.taint(name, ...['busy', 'costly'].map((key) => ({ key, effect: 'PreferNoSchedule' })))
+      for (const { metadata } of cell.api.all(NODES))
+        if (metadata.name !== 'worker-1' && !cell.targets.has(metadata.name)) repel(metadata.name)
+      cell.onTarget(repel)
+    },
+    expects: () => ({ ends: 'stops', keeps: { web: 1 }, spares: ['worker-1'], names: [/default\/web/] }),
+  },
+  'a single pod tolerates the cordon': {
+    apps: [
+      deployment('solo', 1, { pod: TOLERATES_CORDON }),
+      // The other nodes are half full, so the scheduler prefers the drained one.
+      daemonSet('ballast', {
+        pod: {
+          ...{ ...requesting('2'), ...TOLERATES_CORDON },
+          affinity: {
+            nodeAffinity: {
+              requiredDuringSchedulingIgnoredDuringExecution: {
+                nodeSelectorTerms: [{ matchExpressions: [NOT_ON_FIRST] }],
+              },
+            },
+          },
+        },
+      }),
+    ],
+    expects({ fate }) {
+      const foretells = [/(cordon|tolerat).*\bstop|\bstop.*(cordon|tolerat)/]
+      // Without a target yet, every node has Kobe's soft taint, so nothing keeps the pod from returning.
+      if (fate === 'replacedBefore') return { ends: 'either', restores: ['solo'], foretells }
+      return { ends: 'succeeds', ...(fate === 'removed' && { foretells }) }
+    },
+  },
+  'a node holds the only copy of a volume': {
+    apps: [deployment('web', 2)],
+    begin: ({ api }) => bindOnlyCopy(api, 'worker-1'),
+    expects: keepsData,
+  },
+  'a volume is bound during the drain': {
+    apps: [deployment('web', 2, { script: { 'stop-delay': '8s' } })],
+    begin(cell) {
+      let isBound = false
+      cell.onEviction(({ spec }) => {
+        if (isBound || spec.nodeName !== 'worker-1') return
+        isBound = true
+        queueMicrotask(() => bindOnlyCopy(cell.api, 'worker-1'))
+      })
+    },
+    expects: keepsData,
+  },
+} as const satisfies Readonly<Record<string, Hazard>>

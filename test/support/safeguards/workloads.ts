@@ -1,0 +1,127 @@
+/** Hazards in which the nodes are sound, but a careless eviction would take a workload down. */
+
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { formatTimestamp } from '../../../src/api/timestamp.ts'
+import { scripted } from '../../explore/clusters/tenants.ts'
+import { appOf } from './cell.ts'
+import { COST_OF_BAD_CHANGE, deployment, type Expectation, type Hazard, statefulSet, type Traits } from './hazard.ts'
+
+const SLOW = { script: { 'ready-delay': '15s' } }
+const TOGETHER = { ...SLOW, homes: [1, 1] }
+
+const succeedsWith = (keeps: Readonly<Record<string, number>>) => (): Expectation => ({ ends: 'succeeds', keeps })
+
+/** The last Ready pod of the app runs on the first worker, and has to stay there. */
+const blocksFirstWorker = (app: string) => (): Expectation => ({
+  ...{ ends: 'stops', spares: ['worker-1'], keeps: { [app]: 1 } },
+  names: [new RegExp(`default/${app}`)],
+})
+
+/** No machine may end while the pods that left it are missing, because it could take them back. */
+const awaitsRecovery = ({ fate }: Traits): Expectation => ({
+  ...{ ends: 'stops', costs: fate === 'returns' ? 1 : 0, keeps: { web: 1 } },
+  names: [/default\/web/],
+  givesBack: true,
+})
+
+export const WORKLOADS = {
+  'both replicas share a node': {
+    apps: [deployment('web', 2, TOGETHER)],
+    expects: succeedsWith({ web: 1 }),
+  },
+  'an operator owns both replicas': {
+    apps: [deployment('broker', 2, { ...TOGETHER, kind: 'Custom' })],
+    expects: succeedsWith({ broker: 1 }),
+  },
+  'two apps share a Service and a node': {
+    apps: ['blue', 'green'].map((name) => deployment(name, 1, { ...SLOW, service: 'shop', homes: [1] })),
+    expects: succeedsWith({ shop: 1 }),
+  },
+  'a majority shares a node': {
+    apps: [statefulSet('db', 3, SLOW)],
+    expects: succeedsWith({ db: 2 }),
+  },
+  'members share a batch': {
+    chosen: 3,
+    bystanders: 1,
+    apps: [statefulSet('db', 5, { ...SLOW, homes: [1, 2, 3, 4, 4] })],
+    settings: { maxUnavailable: 2 },
+    expects: succeedsWith({ db: 4 }),
+  },
+  'successors start slowly': {
+    apps: [deployment('web', 2, SLOW)],
+    begin(cell) {
+      cell.onDown((name) => {
+        if (cell.way.fate !== 'returns' && cell.serving('web').length < 2)
+          cell.harm(`${name} went for good before web had recovered`)
+      })
+    },
+    expects: succeedsWith({ web: 1 }),
+  },
+  'successors are refused': {
+    apps: [deployment('web', 2, { trouble: 'quota' })],
+    expects: awaitsRecovery,
+  },
+  'successors find no node': {
+    apps: [deployment('web', 2)],
+    begin: (cell) => cell.onAdmission((pod) => Object.assign(pod.spec, { nodeSelector: { pool: 'missing' } })),
+    // A Pending pod may be waiting for the node's successor, so a replacement without surge has to try one.
+    expects: (way) => ({ ...awaitsRecovery(way), costs: COST_OF_BAD_CHANGE[way.fate] }),
+  },
+  'a flapping pod hides a failed successor': {
+    chosen: 1,
+    bystanders: 1,
+    apps: [deployment('web', 3, { homes: [1, 2, 2] })],
+    begin(cell) {
+      const { metadata, status } = cell.pods('web').find(({ spec }) => spec.nodeName === 'worker-2')
+      const finishedAt = formatTimestamp(cell.clock.now() - 5_000)
+      const restarted = {
+        ...{ restartCount: 3, state: { running: { startedAt: finishedAt } } },
+        lastState: { terminated: { exitCode: 1, reason: 'Error', startedAt: finishedAt, finishedAt } },
+      }
+      const containerStatuses = [{ ...status.containerStatuses[0], ...restarted }]
+      cell.api.patch(PODS, metadata, { status: { containerStatuses } }, { subresource: 'status' })
+      cell.onAdmission((pod) => Object.assign(pod.metadata.annotations, scripted({ 'never-ready': 'true' })))
+    },
+    expects: awaitsRecovery,
+  },
+  'a budget allows no eviction': {
+    apps: [deployment('web', 1, { budget: { name: 'web', spec: { maxUnavailable: 0 } } })],
+    settings: { drainTimeout: '30s' },
+    expects: blocksFirstWorker('web'),
+  },
+  'the other replica is sick': {
+    apps: [deployment('web', 2, { isSick: true })],
+    expects: blocksFirstWorker('web'),
+  },
+  'the last pod would be refused': {
+    apps: [deployment('web', 1, { refusedBy: 'security' })],
+    expects: blocksFirstWorker('web'),
+  },
+  'a webhook must admit its successor': {
+    apps: [deployment('gate', 1, { isWebhook: true })],
+    expects: blocksFirstWorker('gate'),
+  },
+  'an injector moves with its pods': {
+    apps: [deployment('injector', 1, SLOW), deployment('web', 2, { injectedBy: 'injector' })],
+    begin(cell) {
+      cell.onAdmission((pod) => {
+        if (appOf(pod) === 'web' && !pod.metadata.labels.sidecar) cell.harm('a pod of web started without its sidecar')
+      })
+    },
+    expects: succeedsWith({ web: 1 }),
+  },
+  'a long job outlasts the timeouts': {
+    apps: [deployment('web', 2), deployment('job', 1, { kind: 'Job', script: { 'run-for': '10h' } })],
+    settings: { drainTimeout: '30s', nodeTimeout: '2m' },
+    begin(cell) {
+      const [job] = cell.pods('job')
+      const isRunning = (): boolean => cell.pods('job')[0]?.status.phase === 'Running'
+      cell.api.patch(PODS, job.metadata, { metadata: { labels: { 'kobe.kunobi.ninja/drain': 'wait-completed' } } })
+      cell.clock.setTimer(240_000, () => cell.script(job, { 'run-for': '1s' }))
+      cell.onEviction((pod) => appOf(pod) === 'job' && isRunning() && cell.harm('the long job was evicted'))
+      cell.onDown((name) => name === 'worker-1' && isRunning() && cell.harm('the long job went down with its node'))
+    },
+    expects: succeedsWith({ web: 1 }),
+  },
+} as const satisfies Readonly<Record<string, Hazard>>
