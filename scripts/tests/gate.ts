@@ -35,6 +35,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/live-clusters',
   'nodes/retire',
   'nodes/retire-replace',
+  'nodes/safeguards',
   'nodes/shared-clusters',
   'nodes/signals',
   'providers/cloudstack/contract',

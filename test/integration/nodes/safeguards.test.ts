@@ -3,7 +3,7 @@
  *
  * To follow one cell, or one row without the part from `under` on:
  *
- *     TRACE=1 npm run integration -- safeguards -t 'targets pull no image under rotate'
+ *     TRACE=1 vitest run --project integration safeguards -t 'targets pull no image under rotate'
  */
 import { afterAll, expect, test } from 'vitest'
 import { HAZARDS, type HazardName } from '../../support/safeguards/hazards.ts'
