@@ -58,6 +58,13 @@ module.exports = {
       },
     })),
     {
+      name: 'node-rules-read-the-profile',
+      comment: 'A rule must not depend on the command. Read a column of `facts.profile`, or add one.',
+      severity: 'error',
+      from: { pathNot: '^src/core/nodes/(state/profile|cluster/plan-node-operation)\\.ts$' },
+      to: { path: '^src/core/nodes/state/way\\.ts$' },
+    },
+    {
       name: 'no-cycles',
       severity: 'error',
       comment: 'Split the shared part out.',

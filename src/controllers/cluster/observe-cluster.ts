@@ -13,9 +13,8 @@ import { workloadOf } from '../../core/nodes/limits/workload.ts'
 import type { ClusterFacts, ClusterNode, EtcdFacts, ObstacleFacts, WorkloadFacts } from '../../core/nodes/model.ts'
 import type { Capabilities, MachineFacts } from '../../core/nodes/provider-facts.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
-import { isRetirement } from '../../core/nodes/state/retirement.ts'
+import { profileOf } from '../../core/nodes/state/profile.ts'
 import { truncate } from '../../core/nodes/state/step-view.ts'
-import { isReplace } from '../../core/nodes/state/strategy.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -245,10 +244,7 @@ async function readScheduling(
   const lock = lockOf(cluster)
   const operation = lock && caches.operations.get(cluster.metadata.namespace, lock.name)
   const keepsMachines =
-    operation !== undefined &&
-    operation.spec.type !== 'Scale' &&
-    !isRetirement(cluster) &&
-    !isReplace({ operation, capabilities: capabilitiesOf(seen) })
+    operation !== undefined && profileOf({ operation, capabilities: capabilitiesOf(seen) }).fate === 'Returns'
   // Before machines are terminated, volumes are listed afresh, because a lagging watch could hide a volume whose data
   // would be lost. A restart loses no data, so it uses the cache.
   const fresh = freshVolumes ?? (freshControlPlane === true && lock !== undefined && !keepsMachines)

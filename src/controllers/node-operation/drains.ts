@@ -66,9 +66,10 @@ export class Drains {
   }
 
   /** Evicts one pod outside of a drain. A refused eviction is not retried here; the planner requests it again if it is still needed. */
-  async evict({ cluster, session }: DrainContext, pod: PodRef): Promise<void> {
+  async evict(context: DrainContext, pod: PodRef): Promise<void> {
+    const { cluster, session } = context
     const { clock, meter, log } = this.#deps
-    this.#retries.set(pod.uid, clock.monotonic() + drainPolicyOf(cluster).retryIntervalMs)
+    this.#retries.set(pod.uid, clock.monotonic() + drainPolicyOf(context).retryIntervalMs)
     const { answer, message } = await endPod(session.client, { kind: 'Evict', pod })
     meter.evicted(cluster.metadata.name, answer)
     log.info({ Pod: `${pod.namespace}/${pod.name}`, answer, message }, 'asked to evict a pod from a suspect node')
@@ -168,7 +169,7 @@ export class Drains {
         ...drain,
         startedAt: Math.max(drain.startedAt, restartedAt),
         operationDeadline: facts && soakSeconds > 0 ? batchDeadline(facts) : drain.operationDeadline,
-        policy: { ...drainPolicyOf(cluster), ...drain.overrides },
+        policy: { ...drainPolicyOf(context), ...drain.overrides },
         unservedClaims:
           movedClaims && drain.overrides?.awaitSuccessors
             ? unservedClaims(movedClaims, podsToPlanWith(session.pods), batchNodes(context))
@@ -185,8 +186,8 @@ export class Drains {
    * Reports whether it is time to list the VolumeAttachments again. They are not watched, and are polled only while a
    * drain waits for a volume to detach.
    */
-  #awaitsDetach({ cluster }: DrainContext): boolean {
-    if (this.#deps.clock.monotonic() - this.#volumesReadAt < drainPolicyOf(cluster).retryIntervalMs) return false
+  #awaitsDetach(context: DrainContext): boolean {
+    if (this.#deps.clock.monotonic() - this.#volumesReadAt < drainPolicyOf(context).retryIntervalMs) return false
     return [...this.#plans.values()].some(({ blockers }) => blockers.some(({ cause }) => cause === 'VolumeAttached'))
   }
 

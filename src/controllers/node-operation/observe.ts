@@ -10,8 +10,8 @@ import { fleetFacts } from '../../core/nodes/schedule/waves.ts'
 import { freezesFor } from '../../core/nodes/state/freeze.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
+import { profileOf } from '../../core/nodes/state/profile.ts'
 import { runFacts } from '../../core/nodes/state/run-facts.ts'
-import { isReplace } from '../../core/nodes/state/strategy.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { WantedGroup } from '../../providers/provider.ts'
@@ -152,9 +152,10 @@ function groupsToCheck(seen: ObservedCluster, { operation, cluster }: OperationS
   const lock = cluster.status?.operation
   const { nodeGroups } = cluster.spec
   if (hasEnded(operation) || !operation.spec.settingsStored) return undefined
-  const rotates = isReplace({ operation, capabilities: capabilitiesOf(seen) })
-  if (lock === undefined) return rotates || operation.spec.type === 'Scale' ? nodeGroups : undefined
-  if (!rotates || lock.uid !== operation.metadata.uid || (lock.batch ?? lock.outcome ?? lock.freeze)) return undefined
+  const { endedBy, launchesMachines } = profileOf({ operation, capabilities: capabilitiesOf(seen) })
+  if (lock === undefined) return endedBy === 'Provider' ? nodeGroups : undefined
+  if (!launchesMachines || lock.uid !== operation.metadata.uid || (lock.batch ?? lock.outcome ?? lock.freeze))
+    return undefined
   return nodeGroups.map((group) => ({ ...group, ...lock.wanted?.find(({ name }) => name === group.name) }))
 }
 

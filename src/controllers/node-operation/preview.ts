@@ -64,7 +64,7 @@ export async function previewDrains(
       budgets,
       leases,
       daemonSets: namesOf(session.daemonSets.list()),
-      policy: { ...drainPolicyOf(cluster), ...forcedAfter(operation.spec) },
+      policy: { ...drainPolicyOf(facts.observed), ...forcedAfter(operation.spec) },
       startsFirst: (pod) => startsFirst(facts, pod),
     },
     clock.now(),

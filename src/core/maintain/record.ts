@@ -7,9 +7,8 @@ import type { ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/man
 import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import type { Overrides } from '../../api/v1alpha1/overrides.ts'
+import type { CommandLineWay } from '../nodes/provider-facts.ts'
 import type { RolloutRequest } from '../nodes/state/cluster-insight.ts'
-import type { DrillPace } from '../nodes/state/command.ts'
-import type { Retirement } from '../nodes/state/retirement.ts'
 
 /** The namespace and name of both the ConfigMap that stores the record and the Lease that keeps a second run from starting. */
 export const RUN_OBJECT = { namespace: 'kube-system', name: 'kobe-maintain' } as const
@@ -17,11 +16,20 @@ export const RUN_OBJECT = { namespace: 'kube-system', name: 'kobe-maintain' } as
 /** The maximum number of nodes in one run. It is limited because the record has to fit into a ConfigMap. */
 export const MAX_NODES = 2_000
 
+export interface Retirement {
+  /** Whether a new node is expected for each retired one. */
+  readonly replaces: boolean
+  readonly hasCommand: boolean
+}
+
 export interface RunOptions {
   /** The settings of `kobe node retire`. They are absent in a run of `kobe node maintain`. */
   readonly retirement?: Retirement
-  /** The pace of `kobe node drill`. It is absent in any other run. */
-  readonly drill?: DrillPace
+  /**
+   * How `kobe node drill` drains a node. `Plain` evicts as `kubectl drain` does, and `Careful` follows every safety rule
+   * of a rollout. The field is absent in any other run.
+   */
+  readonly drill?: 'Plain' | 'Careful'
   readonly commandTimeout: string
   readonly nodeTimeout: string
   readonly settleTime: string
@@ -123,6 +131,12 @@ export interface RunRecord {
    * because the operation that recorded them has ended.
    */
   readonly lastBatch?: { readonly group: string } & Pick<OperationLock, 'daemons'>
+}
+
+export function wayOfRun({ retirement, drill }: RunOptions): CommandLineWay {
+  if (retirement === undefined) return drill === undefined ? 'Maintain' : `${drill}Drill`
+  if (retirement.replaces) return 'RetireAndReplace'
+  return retirement.hasCommand ? 'Retire' : 'Empty'
 }
 
 export const isFinished = (command: CommandRecord | undefined): boolean => command?.finalBootId !== undefined

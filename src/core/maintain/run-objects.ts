@@ -18,25 +18,12 @@ export const NODE_GROUPS = [
 ] as const
 
 export function renderCluster(options: RunOptions, healthChecks: NodeHealthCheck[] = []): Draft<ManagedCluster> {
-  const {
-    nodeTimeout,
-    drainTimeout: timeout,
-    loadBalancerDelay,
-    force,
-    allowUnreadyWorkers,
-    soak,
-    retirement,
-    drill,
-  } = options
+  const { nodeTimeout, drainTimeout: timeout, loadBalancerDelay, force, allowUnreadyWorkers, soak } = options
   return withManagedClusterDefaults({
     metadata: MAINTAINED_CLUSTER,
     spec: {
       connection: { inCluster: true },
-      provider: {
-        type: COMMAND_PROVIDER as ManagedClusterSpec['provider']['type'],
-        ...(retirement && { retirement }),
-        ...(drill && { drill }),
-      },
+      provider: { type: COMMAND_PROVIDER as ManagedClusterSpec['provider']['type'] },
       nodeGroups: [...NODE_GROUPS],
       nodeTimeout,
       healthChecks,

@@ -188,7 +188,12 @@ export interface ScalingGroupFacts {
   readonly failure?: MachineFailure
 }
 
+/** The kinds of run that the CLI drives itself. `Empty` is `kobe node retire` without a command. */
+export type CommandLineWay = 'Maintain' | 'CarefulDrill' | 'PlainDrill' | 'Empty' | 'Retire' | 'RetireAndReplace'
+
 export interface Capabilities {
+  /** The kind of run, if the provider is the user's command and exists only inside the CLI's process. */
+  readonly commandLine?: CommandLineWay
   /** Whether machines can be stopped, changed and started, as the strategy Restart requires. */
   readonly restart: boolean
   /** Whether machines can be restarted in place with `reboot`. This may be true even if `restart` is false. */

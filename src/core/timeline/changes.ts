@@ -9,7 +9,7 @@ import type { NodesObserved } from '../nodes/model.ts'
 import { lockOf } from '../nodes/state/held-cluster.ts'
 import { withGroupImage } from '../nodes/state/ledger.ts'
 import { outOfDate, settingsDrift } from '../nodes/state/out-of-date.ts'
-import { isReplace } from '../nodes/state/strategy.ts'
+import { profileOf } from '../nodes/state/profile.ts'
 
 /**
  * Returns how the node's settings and version differ from those that the operation applies. The timeline records this,
@@ -22,7 +22,7 @@ export function pendingChanges(observed: NodesObserved, node: string): string[] 
   const { type, version } = observed.operation.spec
   const wanted =
     (type === 'Rollout' && lockOf(observed.cluster)?.wanted?.find(({ name }) => name === group)?.settings) || {}
-  const settings = isReplace(observed)
+  const settings = profileOf(observed).launchesMachines
     ? settingsDrift(machine?.settings, withGroupImage(observed, group, wanted))
     : outOfDate(machine, wanted)
   const kubelet = member.node?.kubeletVersion ?? version
@@ -42,7 +42,9 @@ export function claimedNodes({ cluster, operation }: NodesObserved): Set<string>
 export function doneNodes(observed: NodesObserved, { notes, status }: NodeOperationPlan): Set<string> {
   const reported = notes.flatMap(({ reason, about }) => (reason === NodeReason.NodeDone && about?.name) || [])
   // In a rotation, a node has the step `Verifying` only once its machine and its Node are gone, so it is finished.
-  const replaced = isReplace(observed) ? (status.nodes ?? []).filter(({ step }) => step === 'Verifying') : []
+  const replaced = profileOf(observed).launchesMachines
+    ? (status.nodes ?? []).filter(({ step }) => step === 'Verifying')
+    : []
   return new Set([...reported, ...replaced.map(({ name }) => name), ...(lockOf(observed.cluster)?.scale?.joined ?? [])])
 }
 

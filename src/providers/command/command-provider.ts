@@ -15,6 +15,7 @@ import {
   isFinished,
   type RunRecord,
   unfinishedCommands,
+  wayOfRun,
   withCommand,
 } from '../../core/maintain/record.ts'
 import {
@@ -146,7 +147,14 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
   const refuse = () => Promise.reject(new ProviderError('Refused', '`kobe node maintain` only runs its command'))
   return {
     type: COMMAND_PROVIDER,
-    capabilities: () => ({ reboot: true, restart: false, replace: false, upgrade: false, changes: new Set() }),
+    capabilities: () => ({
+      commandLine: wayOfRun(store.record.options),
+      reboot: true,
+      restart: false,
+      replace: false,
+      upgrade: false,
+      changes: new Set(),
+    }),
     listMachines: (cluster) => withClusterApi(cluster, async (api) => machinesOf(api)),
     reboot: (cluster, name) =>
       withClusterApi(cluster, async (api) => {

@@ -19,8 +19,8 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'a replacement that has joined is not looked at',
       'limits/room',
-      "=== 'Scale' || batch?.surge)",
-      "=== 'Scale')",
+      "=== 'Removed' || batch?.surge)",
+      "=== 'Removed')",
       'rotation-small',
     ],
     ['a pod may not wait for its own node', 'limits/room', 'going.flatMap(restarted)', '[]', 'nodes-pinned'],

@@ -8,7 +8,7 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
     name: 'a plain restart does not record the stop',
     breaks: 'restart',
     file: `${RUN}/node-step.ts`,
-    find: '(isRestart(facts) || isSuspect(on.member)) && !entry.stopped',
+    find: '(facts.profile.recordsRestarts || isSuspect(on.member)) && !entry.stopped',
     replace: 'false',
     worlds: ['nodes-restart'],
   },

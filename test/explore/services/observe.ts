@@ -137,7 +137,7 @@ export function drainOf(observed: NodesObserved, name: string, now: number): Dra
       attachedClaims: new Set(),
       successorWait: successorWait(facts),
       budgets,
-      policy: { ...drainPolicyOf(observed.cluster), ...drainOverrides(facts, member) },
+      policy: { ...drainPolicyOf(observed), ...drainOverrides(facts, member) },
       startedAt: drainStart(facts),
       operationDeadline: batchDeadline(facts),
       memory: new Map(),

@@ -113,10 +113,10 @@ describe('the last Ready replica', () => {
   test.each([
     ['Plain', 0, false],
     ['Careful', 1, true],
-  ])('in a drill with the pace %s', (drill, count, readyPods) => {
-    const { observed, lock, spec } = factsOf([pod('a', 'w1'), last])
-    const cluster = { ...observed.cluster, spec: { ...spec, provider: { ...spec.provider, drill } } }
-    const facts = runFacts({ ...observed, cluster }, lock, T0)
+  ] as const)('in a drill with the pace %s', (drill, count, readyPods) => {
+    const { observed, lock } = factsOf([pod('a', 'w1'), last])
+    const capabilities = { ...observed.capabilities, commandLine: `${drill}Drill` as const }
+    const facts = runFacts({ ...observed, capabilities }, lock, T0)
     expect([keptPods(facts).size, facts.requires.readyPods]).toEqual([count, readyPods])
   })
 

@@ -17,7 +17,6 @@ import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import type { ClusterNode } from '../model.ts'
-import { drainsPlainly } from '../state/command.ts'
 import type { Problem } from '../state/problem.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
 import { isUnready } from './pod-health.ts'
@@ -56,7 +55,7 @@ export function openBudgetsWith(facts: RunFacts, members: readonly ClusterNode[]
 export const isAwaitedBudget = (facts: RunFacts, name: string): boolean =>
   facts.spec.drain.onTimeout === 'Fail' &&
   !isForced(facts) &&
-  !drainsPlainly(facts) &&
+  !facts.profile.drainsPlainly &&
   openBudgets(facts)?.includes(name) === true
 
 const closedOver = (facts: RunFacts, pod: TrimmedPod): DisruptionBudget[] =>
@@ -98,5 +97,5 @@ export function closedBudgetProblem(facts: RunFacts, going: readonly ClusterNode
  */
 export function closedDuringDrain(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
   const budget = closedOver(facts, pod).find((one) => budgetState(one) === 'never')
-  return budget && drainPolicyOf(facts.observed.cluster).maxTimeoutMs ? problemOf(budget, pod) : undefined
+  return budget && drainPolicyOf(facts.observed).maxTimeoutMs ? problemOf(budget, pod) : undefined
 }

@@ -20,9 +20,7 @@ import type { DaemonSet } from '../../placement/model.ts'
 import { isRolledBack } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
-import { emptiesNodes, isRetirement } from '../state/retirement.ts'
 import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { createdAt, failureOf, isFlapping, isStarting, isUnready, lacksNode } from './pod-health.ts'
 import {
   isLive,
@@ -73,9 +71,9 @@ export function absentDaemons(
 
 /** Returns `status.operation.daemons` for a new batch of these nodes, which records the state of their DaemonSet pods before the change. */
 export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): OperationLock['daemons'] {
-  const { daemons, type } = facts.lock
+  const { daemons } = facts.lock
   const awaited = awaitedDaemonSets(facts)
-  if (type === 'Scale' || awaited.length === 0) return daemons
+  if (facts.profile.endedBy === 'Provider' || awaited.length === 0) return daemons
   const sets = new Set(daemons?.sets)
   const nodes = members.filter(isServing).map(({ name }) => {
     const pods = podsOn(facts, name).filter((pod) => belongsToNode(pod) && isReadyPod(facts, pod))
@@ -197,11 +195,11 @@ const generationOfPod = ({ metadata }: TrimmedPod): number => Number(metadata.la
  * each restart would break one more node.
  */
 export const doomedDaemons = memoize((facts: RunFacts): ReadonlyMap<TrimmedPod, string> => {
-  const { observed, lock, now } = facts
-  if (lock.type === 'Scale' || emptiesNodes(facts) || !facts.requires.readyPods) return new Map()
+  const { profile, now } = facts
+  if (profile.fate === 'Removed' || !facts.requires.readyPods) return new Map()
   const isUpdating = ({ spec, status }: DaemonSet): boolean =>
     (status?.updatedNumberScheduled ?? 0) < (status?.desiredNumberScheduled ?? 0) &&
-    (spec?.updateStrategy?.type !== 'OnDelete' || isReplace(observed) || isRetirement(facts))
+    (spec?.updateStrategy?.type !== 'OnDelete' || profile.fate === 'Replaced')
   const doomed = awaitedDaemonSets(facts)
     .filter(isUpdating)
     .flatMap((set) => {

@@ -52,7 +52,6 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { podName } from '../../drain/pod.ts'
 import type { ClusterNode } from '../model.ts'
-import { drainsPlainly } from '../state/command.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import {
@@ -87,7 +86,7 @@ const RULES: readonly Rule[] = [
 
 /** Returns the pods that the drains of the batch must not evict yet, by UID. */
 export const keptPods = memoize((facts: RunFacts): ReadonlyMap<string, Kept> => {
-  if (drainsPlainly(facts)) return new Map()
+  if (facts.profile.drainsPlainly) return new Map()
   const kept = RULES.reduce<readonly Kept[]>((earlier, rule) => earlier.concat(rule(facts, earlier)), [])
   return new Map(kept.map((one) => [one.pod.metadata.uid, one]))
 })

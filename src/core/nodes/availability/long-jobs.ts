@@ -17,10 +17,9 @@ import { nodeFence, releaseNode } from '../state/action.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { named, type Problem } from '../state/problem.ts'
-import { emptiesNodes } from '../state/retirement.ts'
+import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isCordonedInAdvance, isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { holding, POLL_MS, type Step } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 import { pendingProblem } from './recovery.ts'
 
 /**
@@ -29,7 +28,7 @@ import { pendingProblem } from './recovery.ts'
  */
 export function jobDeadline(facts: RunFacts, member: ClusterNode): number | undefined {
   const { waitCompleted } = facts.spec.drain
-  if (waitCompleted === undefined && !isReplace(facts.observed)) return undefined
+  if (waitCompleted === undefined && !facts.profile.launchesMachines) return undefined
   const since = momentOf(waitingSince(facts, member) ?? facts.lock.startedAt, facts.now)
   return since + (parseDuration(waitCompleted?.timeout ?? DEFAULT_JOB_TIMEOUT) ?? 0)
 }
@@ -51,7 +50,7 @@ export function jobWaitsAfter(facts: RunFacts, next: readonly ClusterNode[]): Ma
   const waits = observed.members.flatMap((member) => {
     const since = waitingSince(facts, member) ?? (waiting.has(member) ? lock.startedAt : undefined)
     // An upgraded node may keep its boot ID, so its wait is dropped as soon as the node needs no more work.
-    if (since === undefined || (lock.type === 'Upgrade' && !isWork(facts, member))) return []
+    if (since === undefined || (facts.profile.changesVersion && !isWork(facts, member))) return []
     return { name: member.name, since, ...(member.node?.bootId && { bootId: member.node.bootId }) }
   })
   return waits.length === 0 ? undefined : waits.slice(0, MAX_RECORDED)
@@ -68,7 +67,7 @@ export const isCordonedForJobs = (facts: RunFacts, member: ClusterNode): boolean
  * deadline. Other nodes that were cordoned in advance are released, so that no more are cordoned than fit in one batch.
  */
 function cordonForJobs(facts: RunFacts, next: readonly ClusterNode[]): NodeAction[] {
-  if (facts.observed.operation.spec.cordonAllOld || emptiesNodes(facts)) return []
+  if (facts.observed.operation.spec.cordonAllOld || keepsEmptiedNodes(facts.profile)) return []
   const nodesOf = (members: readonly ClusterNode[]): NodeFacts[] => members.flatMap(({ node }) => node ?? [])
   const others = nodesOf(facts.observed.members.filter((member) => !next.includes(member) && isServing(member)))
   const busy = nodesOf(next.filter((member) => member.node?.cordon === 'none' && isPostponed(facts, member)))

@@ -7,9 +7,7 @@ import { podName } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { podsGivenUp } from '../limits/local-data.ts'
-import { isRetirement } from '../state/retirement.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { displacedPods } from './evicted-pods.ts'
 import { createdAt, failureOf, isStarting, isUnready, lacksNode } from './pod-health.ts'
 import { isLive, isReadyPod, nodeNameOf, type Workload, workloadOfPod, workloadRecords } from './workloads.ts'
@@ -82,10 +80,10 @@ function excuseOf(facts: RunFacts, pod: TrimmedPod, state: PodState): Excuse | u
  * Returns tests for whether a pod that fits on no node now would fit if other people's cordons were lifted, or the
  * batch's Nodes were deleted.
  */
-const placementExcuses = memoize(({ observed, batch, lock, byName, entries }: RunFacts) => {
+const placementExcuses = memoize(({ observed, batch, profile, byName, entries }: RunFacts) => {
   const { scheduling } = observed
   // No test applies while nodes are being retired, because the cordoned nodes will never take pods again.
-  if (scheduling === undefined || isRetirement(observed.cluster)) return []
+  if (scheduling === undefined || profile.leavesNoPod) return []
   const entry = (excuse: Excuse, changed: SchedulingFacts, options = {}) => ({
     excuse,
     fits: (pod: TrimmedPod): boolean =>
@@ -93,7 +91,7 @@ const placementExcuses = memoize(({ observed, batch, lock, byName, entries }: Ru
   })
   const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)
   const uncordoned = new Set(cordoned.filter((name) => byName.get(name)?.node?.cordon !== 'ours'))
-  const removesNodes = batch !== undefined && (lock.type === 'Scale' || isReplace(observed))
+  const removesNodes = batch !== undefined && profile.endedBy === 'Provider'
   const nodes = scheduling.nodes.filter(({ metadata }) => !entries.has(metadata.name))
   return [
     ...(uncordoned.size > 0 ? [entry('ForeignCordon', scheduling, { uncordoned })] : []),

@@ -20,7 +20,6 @@ import type { Note } from '../../plan.ts'
 import { placementRequest } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
-import { drainsPlainly } from '../state/command.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import { fullQuota } from './refusals/quotas.ts'
@@ -42,8 +41,8 @@ export type DeploymentWorkload = Extract<Workload, { kind: 'Deployment' }>
  * Returns true if the workload is a Deployment that has opted to start its new pod before the old one stops.
  * Deployments that Kobe manages are excluded, because a second pod of a pool member would be a second cluster.
  */
-export function optsIn({ spec }: RunFacts, workload: Workload): workload is DeploymentWorkload {
-  if (workload.kind !== 'Deployment' || drainsPlainly({ spec })) return false
+export function optsIn({ spec, profile }: RunFacts, workload: Workload): workload is DeploymentWorkload {
+  if (workload.kind !== 'Deployment' || profile.drainsPlainly) return false
   const { annotations, labels } = workload.object.metadata
   if (labels?.[Label.managedBy] === OPERATOR_NAME) return false
   const own = annotations?.[Annotation.startFirst]

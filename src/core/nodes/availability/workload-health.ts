@@ -14,7 +14,6 @@ import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
 import { judgePod } from '../../placement/pending-pods.ts'
 import type { Problem } from '../state/problem.ts'
-import { emptiesNodes } from '../state/retirement.ts'
 import { drainStart, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { isStarting, isStoppingInTime } from './pod-health.ts'
 import { podState } from './pod-state.ts'
@@ -189,9 +188,9 @@ function isAwaited(facts: RunFacts, pod: TrimmedPod): boolean {
  * Returns true if the pod fits only on a node of the batch, and so stays Pending until that node is back. It is false
  * for a scale-down, a surge or a retirement without replacements, whose nodes never come back.
  */
-export function waitsForBatch({ observed, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
-  const { scheduling, cluster } = observed
-  if (scheduling === undefined || lock.type === 'Scale' || batch?.surge || emptiesNodes(cluster)) return false
+export function waitsForBatch({ observed, profile, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
+  const { scheduling } = observed
+  if (scheduling === undefined || profile.fate === 'Removed' || batch?.surge) return false
   return (
     judgePod(scheduling, pod).verdict !== 'Fits' &&
     judgePod(scheduling, pod, { uncordoned: new Set(entries.keys()) }).verdict !== 'DoesNotFit'

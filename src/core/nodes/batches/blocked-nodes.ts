@@ -28,9 +28,8 @@ import { allWorkloads, budgetsCovering, nodeNameOf, podsOn, workloadOfPod } from
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { crowdedOut, roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
-import { emptiesNodes } from '../state/retirement.ts'
+import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 
 /**
  * The maximum number of nodes that are postponed because their pods fit nowhere else. Each such search is costly, as it
@@ -78,7 +77,7 @@ export const blockedPods = (facts: RunFacts, name: string): string[] =>
   )
 
 function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFacts): Finding[] {
-  const policy = drainPolicyOf(facts.observed.cluster)
+  const policy = drainPolicyOf(facts.observed)
   // The drain preview is costly, so it runs only for pods without a controller and for controllers that have a suspect
   // pod. One pod is a sample for a whole ReplicaSet, because its replicas are alike. Pods of a StatefulSet or database
   // may differ in their roles, so all of those are checked.
@@ -212,7 +211,7 @@ export function failoverCost(facts: RunFacts, { name, node }: ClusterNode): numb
   )
   if (findings.primaries.size === 0 || node?.mark !== undefined) return 0
   const count =
-    node?.holdsOperator && isReplace(facts.observed) ? MAX_PODS : (findings.primaries.get(name)?.length ?? 0)
+    node?.holdsOperator && facts.profile.launchesMachines ? MAX_PODS : (findings.primaries.get(name)?.length ?? 0)
   return count / (MAX_PODS + 1)
 }
 
@@ -227,7 +226,7 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const failed = new Set(cluster.status?.failedNodes)
   const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
   const byRoom = (name: string): number =>
-    emptiesNodes(facts) && !podsOn(facts, name).some(needsNewPlace) ? Turn.WithoutPods : Turn.Free
+    keepsEmptiedNodes(facts.profile) && !podsOn(facts, name).some(needsNewPlace) ? Turn.WithoutPods : Turn.Free
   const byPods = (name: string): number => turns.get(name) ?? (mending?.has(name) ? Turn.Mending : byRoom(name))
   const byState = (member: ClusterNode): number => {
     const { name } = member

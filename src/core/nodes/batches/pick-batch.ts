@@ -21,12 +21,10 @@ import { isDead } from '../limits/repair.ts'
 import { crowdedOut, placementsOf, podsWithoutRoom } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
-import { runsCommands } from '../state/command.ts'
 import { surgeRoom } from '../state/ledger.ts'
 import { named } from '../state/problem.ts'
-import { completedRestart, isRestart } from '../state/restart.ts'
+import { completedRestart } from '../state/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { surges } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { blockageOf, discoverNoRoom, failoverCost } from './blocked-nodes.ts'
@@ -41,7 +39,7 @@ export interface Work {
 const TYPES = ['etcd', 'control', 'worker'] as const
 
 /** Returns the node groups in the order in which they are worked on. */
-export function orderedGroups({ spec, lock }: RunFacts): NodeGroup[] {
+export function orderedGroups({ spec, profile }: RunFacts): NodeGroup[] {
   const left = new Set(spec.nodeGroups)
   const ordered: NodeGroup[] = []
   for (const entry of [...spec.order, ...TYPES]) {
@@ -52,7 +50,7 @@ export function orderedGroups({ spec, lock }: RunFacts): NodeGroup[] {
     }
   }
   // An upgrade always takes etcd, control and worker nodes in this order, because no kubelet may be newer than an API server.
-  if (lock.type === 'Upgrade') ordered.sort((a, b) => TYPES.indexOf(a.type) - TYPES.indexOf(b.type))
+  if (profile.changesVersion) ordered.sort((a, b) => TYPES.indexOf(a.type) - TYPES.indexOf(b.type))
   return ordered
 }
 
@@ -99,11 +97,11 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
   if (!first.candidates.every(isServing)) return pickFrom(facts, first, first.candidates)
   const suspect = queue.find(
     ({ group, candidates }) =>
-      candidates.some(isSuspect) && (facts.lock.type !== 'Upgrade' || group.type === first.group.type),
+      candidates.some(isSuspect) && (!facts.profile.changesVersion || group.type === first.group.type),
   )
   if (suspect !== undefined) return pickFrom(facts, suspect, suspect.candidates.filter(isSuspect))
   // An upgrade is not reordered by database primaries, because it has to begin with the first control node.
-  const cost = (member: ClusterNode): number => (facts.lock.type === 'Upgrade' ? 0 : failoverCost(facts, member))
+  const cost = (member: ClusterNode): number => (facts.profile.changesVersion ? 0 : failoverCost(facts, member))
   if (first.tier === undefined)
     return pickFrom(
       facts,
@@ -170,7 +168,7 @@ function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonl
     ...podsWithoutRoom(facts, placements).map(({ from }) => from),
     ...crowdedOut(facts, members),
     ...nodesSharingWorkloads(facts, placements),
-    ...(isReplace(facts.observed) && surges(facts, members) ? [] : nodesSharingDaemons(facts, members)),
+    ...(facts.profile.launchesMachines && surges(facts, members) ? [] : nodesSharingDaemons(facts, members)),
     ...copiesAtRisk(facts.observed, members).map(({ node }) => node),
   ])
   if (blocked.size === 0) return members
@@ -188,7 +186,9 @@ function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly Clu
  * run has no node groups with which the user could keep zones apart.
  */
 const fewestZones = (facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] =>
-  runsCommands(facts) ? [...Map.groupBy(candidates, (one) => `${rankOf(one)}/${one.zone}`).values()].flat() : candidates
+  facts.profile.driver === 'CommandLine'
+    ? [...Map.groupBy(candidates, (one) => `${rankOf(one)}/${one.zone}`).values()].flat()
+    : candidates
 
 /**
  * Drops candidates so that a batch leaves at least one schedulable worker, if there are several. `maxUnavailable` alone
@@ -203,7 +203,7 @@ function sparingOneWorker(facts: RunFacts, candidates: readonly ClusterNode[]): 
 /** Returns how many replacements may join before the old nodes are removed, or 0 if the old nodes go down first. */
 function surgeSize(facts: RunFacts, { group, candidates }: Stage): number {
   const { observed, byGroup } = facts
-  if (!isReplace(observed) || !candidates.every(isServing)) return 0
+  if (!facts.profile.launchesMachines || !candidates.every(isServing)) return 0
   const { maxSurge, maxUnavailable = group.maxUnavailable } = observed.operation.spec
   const asked =
     group.type === 'worker' ? resolveAmount(maxSurge ?? maxUnavailable, byGroup.get(group.name)?.length ?? 0) : 1
@@ -214,8 +214,8 @@ function surgeSize(facts: RunFacts, { group, candidates }: Stage): number {
  * Limits a batch of a rotation to one node with persistent volumes. A drain moves one pod with a volume at a time, and
  * two concurrent drains would move two.
  */
-function oneStatefulNode({ observed }: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
-  const first = isReplace(observed) ? candidates.find(({ workload }) => workload?.stateful) : undefined
+function oneStatefulNode({ profile }: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
+  const first = profile.launchesMachines ? candidates.find(({ workload }) => workload?.stateful) : undefined
   return first === undefined
     ? candidates
     : candidates.filter((member) => member === first || !member.workload?.stateful)
@@ -225,7 +225,10 @@ function oneStatefulNode({ observed }: RunFacts, candidates: readonly ClusterNod
 const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
   facts.observed.retired === undefined &&
   !(facts.byGroup.get(group.name) ?? []).some(
-    (member) => isServing(member) && !differs(facts, member) && (!isRestart(facts) || completedRestart(facts, member)),
+    (member) =>
+      isServing(member) &&
+      !differs(facts, member) &&
+      (!facts.profile.recordsRestarts || completedRestart(facts, member)),
   )
 
 function canarySize(facts: RunFacts, group: NodeGroup, candidates: readonly ClusterNode[]): number {

@@ -22,7 +22,6 @@ import { notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { missingData, named, type Problem, type TimedProblem } from '../state/problem.ts'
 import { hasNode, isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { failingCheck, isRepeat, signalProblems } from './signals.ts'
 
@@ -119,9 +118,9 @@ const CHECKS: readonly Check[] = [
 ]
 
 /** Returns a hint at the setting that would let the operation continue despite these NotReady nodes, or '' if it would not help. */
-export const unreadyHint = ({ spec, lock }: RunFacts, unready: readonly ClusterNode[]): string =>
+export const unreadyHint = ({ spec, profile }: RunFacts, unready: readonly ClusterNode[]): string =>
   spec.repair?.unreadyWorkers !== 'CountInGroup' &&
-  lock.type === 'Rollout' &&
+  profile.rollsGroups &&
   unready.every(({ type }) => type === 'worker')
     ? ' (with repair.unreadyWorkers: CountInGroup, the other workers go on within maxUnavailable)'
     : ''
@@ -143,8 +142,8 @@ const isDown = ({ machine }: ClusterNode): boolean =>
  * removes the member, which cannot be undone, so etcd itself has to confirm that the member on a stopped machine is
  * down.
  */
-function hasNoVoteToLose({ observed }: RunFacts, member: ClusterNode): boolean {
+function hasNoVoteToLose({ observed, profile }: RunFacts, member: ClusterNode): boolean {
   const { machine } = member
-  if (!isReplace(observed) || machine?.state !== 'Stopped') return isDown(member)
+  if (!profile.launchesMachines || machine?.state !== 'Stopped') return isDown(member)
   return observed.etcd?.members.every(({ machineId, healthy }) => machineId !== machine.id || !healthy) ?? false
 }

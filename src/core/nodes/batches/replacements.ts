@@ -6,12 +6,11 @@ import { absentDaemons, awaitedDaemonSets } from '../availability/daemons.ts'
 import { nodesOnTrial } from '../availability/proof/moved-pods.ts'
 import { nameWithKind } from '../availability/workloads.ts'
 import type { Problem } from '../state/problem.ts'
-import { retirementOf } from '../state/retirement.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
 /** Returns a problem, which holds back the next batch, until each retired node has a replacement whose DaemonSet pods are Ready. */
 export function replacementProblem(facts: RunFacts): Problem | undefined {
-  if (!retirementOf(facts)?.replaces || facts.batch !== undefined) return undefined
+  if (facts.profile.fate !== 'Replaced' || facts.profile.launchesMachines || facts.batch !== undefined) return undefined
   const awaited = (facts.observed.retired ?? []).flatMap(({ name, awaitsReplacement: why }) =>
     why === undefined ? [] : `${name} has no replacement yet: ${why}`,
   )

@@ -13,10 +13,8 @@ import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { isDead } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
-import { isRetirement } from '../state/retirement.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isRunning, isServing } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 
 export interface Stage {
   readonly group: NodeGroup
@@ -28,10 +26,10 @@ export interface Stage {
 const DOWN = -1
 
 export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
-  const replaces = isReplace(facts.observed)
+  const replaces = facts.profile.launchesMachines
   // An upgrade does not move nodes that are down to the front, because no kubelet may be newer than an API server.
   const downGoFirst =
-    facts.lock.type !== 'Upgrade' && groups.slice(1).some(({ candidates }) => !candidates.every(isServing))
+    !facts.profile.changesVersion && groups.slice(1).some(({ candidates }) => !candidates.every(isServing))
   const stages = groups.flatMap(({ group, candidates }, index) => {
     const endOfType = groups.findLastIndex((other) => other.group.type === group.type) + 0.5
     const positionOf = (member: ClusterNode): number => {
@@ -66,10 +64,10 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
  */
 function isPutOff(facts: RunFacts, member: ClusterNode): boolean {
   const { type, group, node } = member
-  if (facts.spec.repair?.unreadyWorkers !== 'CountInGroup' || facts.lock.type !== 'Rollout') return false
+  if (facts.spec.repair?.unreadyWorkers !== 'CountInGroup' || !facts.profile.rollsGroups) return false
   // A retirement does not wait for a node to come back, so a dead node is not postponed. It could otherwise be stuck
   // behind a blocked node.
-  if (isRetirement(facts) && isDead(facts, member)) return false
+  if (facts.profile.fate !== 'Returns' && isDead(facts, member)) return false
   const isSilent = type === 'worker' && isRunning(member) && node?.ready === false && node.mark === undefined
   return isSilent && unavailableIn(facts, group).length < budgetOf(facts, group)
 }
@@ -78,12 +76,12 @@ const orderOf = ({ spec }: RunFacts, { name, type }: NodeGroup): number =>
   spec.order.findIndex((entry) => entry === name || entry === type)
 
 const goesLast = (facts: RunFacts, member: ClusterNode): boolean =>
-  isReplace(facts.observed)
+  facts.profile.launchesMachines
     ? member.node?.holdsOperator === true && tierOf(facts, member) !== DOWN
     : isPutOff(facts, member)
 
-function tierOf({ observed }: RunFacts, member: ClusterNode): number {
-  if (isReplace(observed) && notInService(observed, member) !== undefined) return DOWN
+function tierOf({ observed, profile }: RunFacts, member: ClusterNode): number {
+  if (profile.launchesMachines && notInService(observed, member) !== undefined) return DOWN
   return isServing(member) ? (member.workload?.tier ?? 0) : 0
 }
 

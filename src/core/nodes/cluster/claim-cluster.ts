@@ -18,9 +18,9 @@ import { RESTART_SETTINGS } from '../state/out-of-date.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { overrideNotes, overrideRefusal } from '../state/overrides.ts'
 import { missingData, type Problem } from '../state/problem.ts'
+import { profileOf } from '../state/profile.ts'
 import { nodeDeadline, runFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, report, type Step } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
 import { storedRequest } from '../targets/rotate-request.ts'
 import { scaleRefusal, scaleTarget } from '../targets/scale-target.ts'
@@ -38,7 +38,7 @@ export function settingsRefusal(observed: NodesObserved): Problem | undefined {
   const { type, settingsStored } = observed.operation.spec
   const { problems: known = new Map() } = observed
   if (type !== 'Rollout' || !settingsStored || known === 'unknown') return undefined
-  const problems = refuseStored(observed, known, !isReplace(observed))
+  const problems = refuseStored(observed, known, !profileOf(observed).launchesMachines)
   if (problems.length === 0) return undefined
   return { reason: NodeReason.SettingsRefused, message: fitStatus(problems.map(({ message }) => message).join('; ')) }
 }
@@ -170,7 +170,7 @@ function unsupported(observed: NodesObserved): string | undefined {
   const own = observed.members.find(({ node }) => node?.holdsOperator === true)
   if (own !== undefined && (type === 'Destroy' || type === 'Stop'))
     return `this operator runs on ${own.name}: it would shut itself down before finishing`
-  if (isReplace(observed)) return replaceRefusal(observed)
+  if (profileOf(observed).launchesMachines) return replaceRefusal(observed)
   return beyondProvider(observed) ?? (type === 'Rollout' ? unchangeable(observed) : undefined)
 }
 

@@ -42,11 +42,11 @@ import { cancellation, isCancelled, withCancellation } from '../state/cancellati
 import { lockOf, setLock } from '../state/held-cluster.ts'
 import { hasEnded } from '../state/operation.ts'
 import { end, fail } from '../state/outcome.ts'
-import { isRetirement } from '../state/retirement.ts'
 import { nodeDeadline, type RunFacts, runFacts } from '../state/run-facts.ts'
 import { note, report, type Step } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
+import type { Way } from '../state/way.ts'
+import { wayOf } from '../state/way.ts'
 import { planUpgrade } from '../upgrade/plan-upgrade.ts'
 import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from './claim-cluster.ts'
 
@@ -112,16 +112,27 @@ const planGuarded = (facts: RunFacts): Step =>
   )
 
 function planHeld(facts: RunFacts): Step {
-  const { outcome, type, batch } = facts.lock
+  const { outcome } = facts.lock
   if (outcome !== undefined) return planRelease(facts, outcome)
-  if (facts.lock.scale !== undefined) return planScale(facts, facts.lock.scale)
-  if (type === 'Upgrade') return planUpgrade(facts)
-  if (type !== 'Rollout') return planPower(facts)
-  const storing = whileStoring(facts)
-  if (storing !== undefined) return storing
-  if (isReplace(facts.observed)) return planReplace(facts)
-  if (isRetirement(facts)) return planRetirement(facts)
-  return batch === undefined ? planNext(facts) : planBatch(facts, batch)
+  return (facts.profile.rollsGroups ? whileStoring(facts) : undefined) ?? PLANNERS[wayOf(facts.observed)](facts)
+}
+
+const planInPlace = (facts: RunFacts): Step =>
+  facts.batch === undefined ? planNext(facts) : planBatch(facts, facts.batch)
+
+const PLANNERS: Readonly<Record<Way, (facts: RunFacts) => Step>> = {
+  Update: planInPlace,
+  Restart: planInPlace,
+  Upgrade: planUpgrade,
+  Rotate: planReplace,
+  Scale: (facts) => (facts.lock.scale === undefined ? planPower(facts) : planScale(facts, facts.lock.scale)),
+  Power: planPower,
+  Maintain: planInPlace,
+  CarefulDrill: planInPlace,
+  PlainDrill: planInPlace,
+  Empty: planRetirement,
+  Retire: planRetirement,
+  RetireAndReplace: planRetirement,
 }
 
 /**

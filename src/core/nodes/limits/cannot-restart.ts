@@ -4,7 +4,6 @@
  */
 import { DEFAULT_REBOOT_SETTINGS } from '../../../api/v1alpha1/provider-settings.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
-import { runsCommands } from '../state/command.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
 /**
@@ -23,7 +22,7 @@ const isVirtual = ({ labels = {}, taints = [] }: NodeFacts): boolean =>
 
 export function cannotRestart(facts: RunFacts, { node }: ClusterNode): string | undefined {
   const { type } = facts.spec.provider
-  if (node === undefined || (type !== 'reboot' && !runsCommands(facts))) return undefined
+  if (node === undefined || (type !== 'reboot' && facts.profile.driver !== 'CommandLine')) return undefined
   if (isVirtual(node)) return 'it is a virtual node, which has no machine to restart'
   return type === 'reboot' ? whyNoJob(facts, node) : undefined
 }
@@ -34,6 +33,6 @@ function whyNoJob(facts: RunFacts, node: NodeFacts): string | undefined {
   if (os !== 'linux')
     return `it runs ${os}, and provider reboot restarts only Linux: use \`kobe node maintain\` or provider webhook`
   const [system, remedy] = Object.entries(WITHOUT_SYSTEMCTL).find(([name]) => node.osImage?.startsWith(name)) ?? []
-  const usesSystemctl = facts.lock.type === 'Rollout' && reboot.command[0]?.endsWith('systemctl')
+  const usesSystemctl = facts.profile.rollsGroups && reboot.command[0]?.endsWith('systemctl')
   return system && usesSystemctl ? `a pod cannot use systemctl on ${system}: ${remedy}` : undefined
 }

@@ -3,7 +3,6 @@
 import type { BlockCause } from '../../drain/model.ts'
 import type { ClusterNode, DrainFacts } from '../model.ts'
 import { isServing, type RunFacts, runFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { isDead } from './repair.ts'
 import { preemptsProtectedPods } from './room.ts'
 
@@ -19,7 +18,7 @@ const isStuck = ({ outcome, blockers = [] }: DrainFacts): boolean =>
  * preempt protected pods for the replacements, whereas a pod that stays runs again as soon as its node is back.
  */
 function restartedUndrained(facts: RunFacts): ClusterNode[] {
-  if (facts.lock.type !== 'Rollout' || isReplace(facts.observed)) return []
+  if (!facts.profile.rollsGroups || facts.profile.launchesMachines) return []
   const dead = (facts.batch?.nodes ?? []).flatMap(({ name, stopRequestedAt }) => {
     const member = facts.byName.get(name)
     if (member === undefined || member.drain?.outcome === 'Drained') return []

@@ -2,14 +2,15 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { DRAIN_TIMEOUT_SETTING } from '../../../api/v1alpha1/cloudstack-settings.ts'
-import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
 import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
-import { runsCommands } from '../state/command.ts'
+import type { NodesObserved } from '../model.ts'
+import { profileOf } from '../state/profile.ts'
 import { nodeTimeoutMs } from '../state/run-facts.ts'
 import { drainTimeoutOf } from '../state/timeouts.ts'
 
-export function drainPolicyOf({ spec }: ManagedCluster): DrainPolicy {
+export function drainPolicyOf(observed: Pick<NodesObserved, 'cluster' | 'operation' | 'capabilities'>): DrainPolicy {
+  const { spec } = observed.cluster
   const { retryInterval, gracePeriodSeconds, deleteEmptyDirData, force, onTimeout } = spec.drain
   const timeoutMs = parseDuration(drainTimeoutOf(spec)) ?? DEFAULT_DRAIN_POLICY.timeoutMs
   // A timeout that the user has chosen is never extended. It counts as chosen if it differs from the default or is set
@@ -23,7 +24,7 @@ export function drainPolicyOf({ spec }: ManagedCluster): DrainPolicy {
     gracePeriodSeconds,
     deleteEmptyDirData,
     force,
-    ...(runsCommands({ spec }) && { driver: 'maintain' }),
+    ...(profileOf(observed).driver === 'CommandLine' && { driver: 'maintain' }),
     onTimeout,
     longJobLabels: spec.drain.waitCompleted?.matchLabels,
   }

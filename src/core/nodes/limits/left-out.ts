@@ -6,7 +6,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { ClusterNode } from '../model.ts'
 import { isAlive, surgeRoom } from '../state/ledger.ts'
-import { isRestart, restartUndecided } from '../state/restart.ts'
+import { restartUndecided } from '../state/restart.ts'
 import {
   hasFailedToJoin,
   isSchedulableWorker,
@@ -15,7 +15,6 @@ import {
   isStopped,
   type RunFacts,
 } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { cannotReplace } from './cannot-replace.ts'
 import { cannotRestart } from './cannot-restart.ts'
 import { dataAtRisk } from './local-data.ts'
@@ -76,14 +75,16 @@ export function disruptionVeto({ node, workload }: ClusterNode, dead = node?.rea
 
 function providerLimit(facts: RunFacts, member: ClusterNode): string | undefined {
   const skipped = member.type === 'worker' ? undefined : facts.observed.capabilities.controlPlaneSkipped
-  return skipped ?? (isReplace(facts.observed) ? cannotReplace(facts, member) : cannotRestart(facts, member))
+  return skipped ?? (facts.profile.launchesMachines ? cannotReplace(facts, member) : cannotRestart(facts, member))
 }
 
 function leavesNoWorker(facts: RunFacts, member: ClusterNode): boolean {
   const { observed, counts, schedulableWorkers } = facts
   const isLast = counts.worker === 1 || (schedulableWorkers === 1 && isSchedulableWorker(member))
   if (member.type !== 'worker' || !isLast || isDead(facts, member)) return false
-  return isReplace(observed) ? isServing(member) && surgeRoom(observed, member.group) === 0 : !isStopped(member)
+  return facts.profile.launchesMachines
+    ? isServing(member) && surgeRoom(observed, member.group) === 0
+    : !isStopped(member)
 }
 
 const skipMessage = ({ lock }: RunFacts, { name }: ClusterNode): string =>
@@ -99,11 +100,12 @@ export const isLeftover = (facts: RunFacts, member: ClusterNode): boolean =>
   leavesOut(facts, member) === undefined
 
 const isBeyondRepair = (facts: RunFacts, member: ClusterNode): boolean =>
-  isReplace(facts.observed) && (!isAlive(member) || member.machine?.state === 'Error' || hasFailedToJoin(facts, member))
+  facts.profile.launchesMachines &&
+  (!isAlive(member) || member.machine?.state === 'Error' || hasFailedToJoin(facts, member))
 
 /** Returns the group's nodes for which the provider cannot tell whether they need a restart. */
 export function undecidedRestarts(facts: RunFacts, group: string): LeftOut[] {
-  if (!isRestart(facts)) return []
+  if (!facts.profile.recordsRestarts) return []
   return (facts.byGroup.get(group) ?? []).flatMap((member) => {
     const why = restartUndecided(facts, member)
     if (why === undefined || !isSelected(facts.observed, member) || isWork(facts, member)) return []

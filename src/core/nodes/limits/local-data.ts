@@ -12,13 +12,11 @@ import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
-import { isRetirement } from '../state/retirement.ts'
+import { profileOf } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, type Step } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 
-const terminates = (observed: NodesObserved): boolean =>
-  observed.operation.spec.type === 'Scale' || isReplace(observed) || isRetirement(observed.cluster)
+const terminates = (observed: NodesObserved): boolean => profileOf(observed).fate !== 'Returns'
 
 /**
  * Returns true if the machine still exists and is not terminating. One that the provider does not list still counts

@@ -6,7 +6,6 @@
 import type { BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { isRestart } from '../state/restart.ts'
 import { differs, isRunning, isSelected, type RunFacts } from '../state/run-facts.ts'
 import type { LeftOut } from './left-out.ts'
 import { isWork } from './work.ts'
@@ -18,7 +17,7 @@ const openRecords = ({ observed, byName }: RunFacts): Records =>
 
 /** Returns the `status.notRestarted` to write after a batch in which these nodes failed. */
 export function notRestartedAfter(facts: RunFacts, failed: readonly BatchNode[]): Records | undefined {
-  if (facts.lock.type !== 'Rollout' || isRestart(facts)) return facts.observed.cluster.status?.notRestarted
+  if (!facts.profile.rollsGroups || facts.profile.recordsRestarts) return facts.observed.cluster.status?.notRestarted
   const added = failed.flatMap(({ name, bootId, stopRequestedAt }) => {
     const member = facts.byName.get(name)
     const isChanged = stopRequestedAt !== undefined && member?.machine !== undefined && !differs(facts, member)
@@ -30,7 +29,7 @@ export function notRestartedAfter(facts: RunFacts, failed: readonly BatchNode[])
 }
 
 export function notRestarted(facts: RunFacts): LeftOut[] {
-  if (facts.lock.type !== 'Rollout') return []
+  if (!facts.profile.rollsGroups) return []
   return openRecords(facts).flatMap(({ name }) => {
     const member = facts.byName.get(name)
     if (member === undefined || facts.entries.has(name) || !isRunning(member)) return []

@@ -2,7 +2,6 @@
 import { plural } from '../../../base/plural.ts'
 import type { ClusterFacts, ClusterNode, EtcdMemberFacts } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 
 export const quorumOf = (members: number): number => Math.floor(members / 2) + 1
 
@@ -26,7 +25,7 @@ export function quorumRisk(facts: RunFacts, member: ClusterNode): string | undef
   const { etcd } = facts.observed
   if (etcd === undefined) return etcdUnknown(facts.observed)
   if (!etcd.ready) return 'etcd does not report ready'
-  const strangers = unexpected(facts, etcd.members, isReplace(facts.observed) ? member : undefined)
+  const strangers = unexpected(facts, etcd.members, facts.profile.launchesMachines ? member : undefined)
   if (strangers !== undefined) return strangers
   const voters = etcd.members.filter(({ voter }) => voter)
   const others = voters.filter(({ machineId }) => machineId !== member.machine?.id)

@@ -8,12 +8,10 @@ import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster
 import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterNode } from '../model.ts'
-import { runsCommands } from '../state/command.ts'
 import { isInLedger, notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 
 /**
  * Returns true if the node has been NotReady for at least `repair.deadAfter`. A NotReady node is dead at once if its
@@ -22,7 +20,7 @@ import { isReplace } from '../state/strategy.ts'
  */
 export function isDead(facts: RunFacts, member: ClusterNode): boolean {
   const { node, machine } = member
-  if (node?.ready !== false || facts.lock.type === 'Upgrade' || !facts.observed.machinesKnown) return false
+  if (node?.ready !== false || facts.profile.changesVersion || !facts.observed.machinesKnown) return false
   if (machine === undefined || isNamed(facts, member) || isRolledBack(facts, member)) return true
   const since = node.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? node.createdAt
   const deadAfterMs = parseDuration(facts.spec.repair?.deadAfter ?? DEFAULT_DEAD_AFTER) ?? Number.POSITIVE_INFINITY
@@ -66,7 +64,7 @@ export function imageChangesWith(
  */
 export const isRepair = (facts: RunFacts, going: readonly ClusterNode[]): boolean =>
   going.every((member) => notInService(facts.observed, member) !== undefined) &&
-  going.some((member) => isDead(facts, member) || (isReplace(facts.observed) && hasFailedToJoin(facts, member)))
+  going.some((member) => isDead(facts, member) || (facts.profile.launchesMachines && hasFailedToJoin(facts, member)))
 
 const MAX_DOWN_SHARE = 0.2
 
@@ -96,12 +94,12 @@ export const hasDisrupted = ({ lock: { batches = 0, repairs = 0 } }: RunFacts): 
  * maintain` run did before it was resumed, because the resumed part may have no batch of its own.
  */
 export const hasDisruptedService = (facts: RunFacts): boolean =>
-  hasDisrupted(facts) || (runsCommands(facts) && Boolean(facts.lock.done))
+  hasDisrupted(facts) || (facts.profile.driver === 'CommandLine' && Boolean(facts.lock.done))
 
 /** Returns true if the operation has only repaired dead nodes, or returns a group to its previous image. */
 export function isUndoing(facts: RunFacts): boolean {
   const { imageChanges = [] } = facts.observed.cluster.status ?? {}
   const isRollback =
-    isReplace(facts.observed) && imageChanges.some(({ group, from }) => facts.wanted.get(group)?.image === from)
+    facts.profile.launchesMachines && imageChanges.some(({ group, from }) => facts.wanted.get(group)?.image === from)
   return isRollback || (facts.lock.repairs !== undefined && !hasDisrupted(facts))
 }

@@ -8,10 +8,11 @@
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { NodesObserved } from '../model.ts'
-import { isMaintenanceOwner, runsCommands } from '../state/command.ts'
+import { isMaintenanceOwner } from '../state/command.ts'
 import { lockOf } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 import { memoryProblem } from '../state/problem.ts'
+import { profileOf } from '../state/profile.ts'
 
 /**
  * Returns why the operation must take no more nodes down, release those that it has, and fail: another operation is
@@ -21,10 +22,11 @@ export const reasonToYield = (observed: NodesObserved): Problem | undefined =>
   rivalOperation(observed) ?? memoryProblem(observed)
 
 /** Returns a problem if an operation of another ManagedCluster, or `kobe node maintain`, was working on the same cluster first. */
-export function rivalOperation({ cluster, duplicates = [], foreignMark }: NodesObserved): Problem | undefined {
+export function rivalOperation(observed: NodesObserved): Problem | undefined {
+  const { cluster, duplicates = [], foreignMark } = observed
   const busy = (message: string): Problem => ({
     reason: NodeReason.ClusterBusy,
-    message: runsCommands(cluster) ? message : `this cluster is registered twice: ${message}`,
+    message: profileOf(observed).driver === 'CommandLine' ? message : `this cluster is registered twice: ${message}`,
   })
   const rival = duplicates.find((other) => claimedBefore(other, cluster))
   if (rival !== undefined)

@@ -14,15 +14,14 @@ import type { PlacementNode, PodPlacement, SchedulingFacts } from '../../placeme
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { ClusterNode } from '../model.ts'
-import { drillPaceOf } from '../state/command.ts'
+import { isStaying } from '../state/command.ts'
 import { inheritanceOf } from '../state/inheritance.ts'
 import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'
 import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
+import { keepsEmptiedNodes } from '../state/profile.ts'
 import { completedRestart } from '../state/restart.ts'
-import { emptiesNodes, isRetirement, isStaying } from '../state/retirement.ts'
 import { isCordonedInAdvance, isForced, isServing, type RunFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { isSpareMember, surges } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { podsGivenUp } from './local-data.ts'
@@ -50,7 +49,7 @@ const closedToRetirement = memoize(
 
 export function placementRequest(facts: RunFacts, going: readonly ClusterNode[]): PlacementRequest {
   const { observed } = facts
-  if (emptiesNodes(facts))
+  if (keepsEmptiedNodes(facts.profile))
     return { leaving: going.map(({ name }) => name), notInService: closedToRetirement(observed), staysCordoned: true }
   const restricted = restrictedNodes(observed).flatMap((name) => facts.byName.get(name) ?? [])
   const namesOf = (members: readonly ClusterNode[]): Set<string> => new Set(members.map(({ name }) => name))
@@ -58,10 +57,8 @@ export function placementRequest(facts: RunFacts, going: readonly ClusterNode[])
     leaving: going.map(({ name }) => name),
     notInService: namesOf(restricted.filter((member) => notInService(observed, member) !== undefined)),
     uncordoned: namesOf(restricted.filter(hasEarlyCordon)),
-    // Storage operators pin their pods to a node, and relax their PodDisruptionBudget once they see its drain. That is
-    // not expected in `kobe node drill`, whose volumes have no such operator.
-    budgetsMayOpen:
-      going.length === 1 && !isReplace(observed) && !isRetirement(facts) && !isForced(facts) && !drillPaceOf(facts),
+    // Storage operators pin their pods to a node, and relax their PodDisruptionBudget once they see its drain.
+    budgetsMayOpen: going.length === 1 && facts.profile.budgetsMayOpen && !isForced(facts),
     ...futureRoom(facts, going),
   }
 }
@@ -77,17 +74,17 @@ const taintsOfChange = memoize((facts: RunFacts): Taint[] => {
 })
 
 function futureRoom(facts: RunFacts, going: readonly ClusterNode[]): Pick<PlacementRequest, 'coming' | 'afterwards'> {
-  const { observed, batch, lock } = facts
+  const { observed, batch, profile } = facts
   const nodesOf = (members: readonly ClusterNode[]): PlacementNode[] =>
     members.flatMap(({ name }) => (observed.scheduling && nodeOf(observed.scheduling, name)) ?? [])
   // A scale-down brings no nodes back. In a running batch with surge, the new nodes have already joined, so nothing has to be predicted.
-  if (lock.type === 'Scale' || batch?.surge) return {}
+  if (profile.fate === 'Removed' || batch?.surge) return {}
   const restarted = (member: ClusterNode): PlacementNode[] =>
     nodesOf([member])
       .map((node) => taintedNode(restartedNode(node), taintsOfChange(facts)))
       .map((node) => (member.node?.cordon === 'foreign' && !isSuspect(member) ? cordonedNode(node) : node))
-  if (isRetirement(facts)) return { afterwards: nodesOf(going).map((node) => successorOf(node)) }
-  if (!isReplace(observed)) return { afterwards: going.flatMap(restarted) }
+  if (profile.fate === 'Returns') return { afterwards: going.flatMap(restarted) }
+  if (!profile.launchesMachines) return { afterwards: nodesOf(going).map((node) => successorOf(node)) }
   const successors = going
     .filter((member) => !isSpareMember(facts, member))
     .flatMap((member) => nodesOf([member]).map((node) => successorOf(node, withoutLostLabels(facts, member, node))))
@@ -184,7 +181,7 @@ const queuedPods = memoize(({ pods }: SchedulingFacts) => pods.filter(scheduling
  */
 export function crowdedOut(facts: RunFacts, going: readonly ClusterNode[]): string[] {
   const { scheduling } = facts.observed
-  if (scheduling === undefined || !isReplace(facts.observed) || queuedPods(scheduling).length === 0) return []
+  if (scheduling === undefined || !facts.profile.launchesMachines || queuedPods(scheduling).length === 0) return []
   const request = { ...placementRequest(facts, going), queued: queuedPods(scheduling) }
   return request.coming ? podsWithoutRoom(facts, placePods(scheduling, request)).map(({ from }) => from) : []
 }

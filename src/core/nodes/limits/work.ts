@@ -1,7 +1,6 @@
 /** Decides which nodes an operation still has to restart, upgrade or replace. */
 
 import type { ClusterNode } from '../model.ts'
-import { runsCommands } from '../state/command.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { restartReason } from '../state/restart.ts'
 import {
@@ -13,7 +12,6 @@ import {
   isStopped,
   type RunFacts,
 } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { isDead, isNamed } from './repair.ts'
 
@@ -25,7 +23,7 @@ const needsRestart = (facts: RunFacts, member: ClusterNode): boolean =>
  * does that. In `kobe node maintain`, the provider decides which nodes are due instead.
  */
 const isDueAgain = (facts: RunFacts, member: ClusterNode): boolean =>
-  isSuspect(member) && !isAutomatic(facts.observed.operation) && !runsCommands(facts)
+  isSuspect(member) && !isAutomatic(facts.observed.operation) && facts.profile.driver !== 'CommandLine'
 
 /**
  * Returns true if a rotation replaces this node because it is dead, even if it is up to date. It replaces a dead worker
@@ -39,8 +37,8 @@ export const needsRepair = (facts: RunFacts, member: ClusterNode): boolean =>
  * restart. An annotation left by an earlier operation does not count, because it is removed before any batch.
  */
 export function isWork(facts: RunFacts, member: ClusterNode): boolean {
-  if (facts.lock.type === 'Upgrade') return differs(facts, member)
-  const replaces = isReplace(facts.observed)
+  if (facts.profile.changesVersion) return differs(facts, member)
+  const replaces = facts.profile.launchesMachines
   if (replaces && hasFailedToJoin(facts, member)) return true
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
   if (replaces) return isOrphan(member) || differs(facts, member) || needsRepair(facts, member)

@@ -9,14 +9,11 @@ import { needsNewPlace } from '../../drain/filters.ts'
 import { type BatchSelection, workOf } from '../batches/pick-batch.ts'
 import type { ClusterNode, NodeFacts, RotationLabel } from '../model.ts'
 import { type NodeAction, type NodeWrite, nodeFence, releaseNode } from '../state/action.ts'
-import { drainsPlainly } from '../state/command.ts'
 import { carryOver } from '../state/inheritance.ts'
 import { notInService, replacementRecordOf } from '../state/ledger.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
-import { isRetirement } from '../state/retirement.ts'
 import { differs, hasMachine, isCordonedInAdvance, isSelected, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 import { AUTOSCALER_GUARDS, unguardNode } from './guards.ts'
 
 /** The maximum number of Nodes that one reconcile writes to, which bounds the concurrent requests to the API server. */
@@ -50,7 +47,7 @@ export function untaintNode(node: NodeFacts): NodeWrite | undefined {
  * are done. It runs before each batch of a restart or an upgrade.
  */
 export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection): NodeAction[] {
-  if (drainsPlainly(facts) || !facts.observed.scheduling?.pods.some(needsNewPlace)) return []
+  if (facts.profile.drainsPlainly || !facts.observed.scheduling?.pods.some(needsNewPlace)) return []
   const waiting = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
   return forNodes(facts, (node, member) => {
     if (!waiting.has(member)) return untaintNode(node)
@@ -99,12 +96,13 @@ export function markOldNodes(facts: RunFacts): NodeAction[] {
 export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
   forNodes(facts, (node, member) => {
     // A node whose retirement command has failed keeps all its guards, because the command may still be terminating the machine.
-    const guards = isRetirement(facts) && node.keepsCordon ? [] : node.guards?.excludedFor && AUTOSCALER_GUARDS
+    const guards =
+      facts.profile.fate !== 'Returns' && node.keepsCordon ? [] : node.guards?.excludedFor && AUTOSCALER_GUARDS
     return unguardNode(node, guards) ?? unmark(facts, node, member)
   })
 
 function unmark(facts: RunFacts, node: NodeFacts, member: ClusterNode): NodeAction | undefined {
-  if (isReplace(facts.observed) && isCordonedInAdvance(node)) return releaseNode(node)
+  if (facts.profile.launchesMachines && isCordonedInAdvance(node)) return releaseNode(node)
   const rotation = labelAtRest(facts, node, member)
   // A replacement may have joined after its batch was given up, so it may still lack the labels and taints of its predecessor.
   return (
@@ -121,7 +119,7 @@ function labelAtRest(facts: RunFacts, node: NodeFacts, member: ClusterNode): Rot
   const { observed, wanted, groups } = facts
   const isOutdated = (): boolean =>
     replacementReasons(member, { settings: groups.get(member.group)?.settings ?? {} }).length > 0
-  if (isReplace(observed) && wanted.has(member.group) && isSelected(observed, member) && hasMachine(member))
+  if (facts.profile.launchesMachines && wanted.has(member.group) && isSelected(observed, member) && hasMachine(member))
     return differs(facts, member) || isOutdated() || notInService(observed, member) ? 'uninitialized' : 'updated'
   const isStale = node.labels?.[Label.rotation] === 'updated' && isOutdated()
   return isStale ? 'uninitialized' : undefined

@@ -187,7 +187,7 @@ const NOT_READY = {
 }
 
 function drainFindings(facts: RunFacts, { pods, budgets, daemonSets }: SchedulingFacts, nodes: readonly string[]) {
-  const input = { nodes, pods, budgets, policy: drainPolicyOf(facts.observed.cluster) }
+  const input = { nodes, pods, budgets, policy: drainPolicyOf(facts.observed) }
   const names = new Set(daemonSets.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`))
   const previews = previewDrain(
     { ...input, daemonSets: names, startsFirst: (pod) => startsFirst(facts, pod) },

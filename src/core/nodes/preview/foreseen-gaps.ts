@@ -20,9 +20,9 @@ import { findWorkload, isReadyPod, nameWithKind, type Workload, workloadOfPod } 
 import { podsWithoutRoom } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { ForeseenGap } from '../state/cluster-insight.ts'
-import { emptiesNodes } from '../state/retirement.ts'
+import { allowsSurge } from '../state/ledger.ts'
+import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
-import { allowsSurge, isReplace } from '../state/strategy.ts'
 
 export interface DrainedTogether {
   readonly members: readonly ClusterNode[]
@@ -138,7 +138,11 @@ export function daemonPods(facts: RunFacts): { name: string; all: number; ready:
  * the DaemonSet runs on the replacement before the old node goes. A retirement has its own rule for DaemonSets.
  */
 export function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
-  if (emptiesNodes(facts) || (isReplace(facts.observed) && allowsSurge(facts.observed.operation.spec))) return []
+  if (
+    keepsEmptiedNodes(facts.profile) ||
+    (facts.profile.launchesMachines && allowsSurge(facts.observed.operation.spec))
+  )
+    return []
   return daemonPods(facts)
     .filter(({ ready }) => ready.length === 1 && ready.every((pod) => drained.includes(pod)))
     .map(({ name }) => gapOf(name, { cause: 'it is Ready on one node', fix: 'run it on a second node' }))

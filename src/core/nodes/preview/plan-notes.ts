@@ -16,7 +16,6 @@ import { describeUnreported, settingsDrift } from '../state/out-of-date.ts'
 import { overrideNotes } from '../state/overrides.ts'
 import { isRunning, isStopped, type RunFacts, wantedOf } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
 import { skippedMinorNotes } from '../upgrade/skipped-minors.ts'
 
@@ -47,7 +46,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...batches.flatMap(({ nodes, waitsFor }) =>
       waitsFor.map((what) => note(NodeReason.PreflightFailed, `before ${nodes[0]?.name}: ${what}`, 'Warning')),
     ),
-    ...(isReplace(facts.observed)
+    ...(facts.profile.launchesMachines
       ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
       : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
     ...planned.filter(isBusy).map(({ name, machine }) => {
@@ -75,9 +74,9 @@ function unreportedNotes({ observed, spec }: RunFacts): Note[] {
  * Returns a note about the labels and taints that were set by hand on nodes that a rotation replaces. With scaling
  * groups it is a warning, because they launch machines from a template, so that those settings may be lost.
  */
-function inheritanceNotes({ observed }: RunFacts, planned: readonly ClusterNode[]): Note[] {
+function inheritanceNotes({ observed, profile }: RunFacts, planned: readonly ClusterNode[]): Note[] {
   const isLost = observed.capabilities.scalingGroups === true
-  const message = isReplace(observed) ? describeInheritance(planned, isLost) : undefined
+  const message = profile.launchesMachines ? describeInheritance(planned, isLost) : undefined
   return message === undefined ? [] : [note(NodeReason.Provisioning, message, isLost ? 'Warning' : 'Info')]
 }
 
@@ -89,7 +88,7 @@ function imageNotes(facts: RunFacts): Note[] {
         .length > 0,
   ).length
   const message = `${plural(count, 'node has', 'nodes have')} an outdated image, which only a replacement changes: see \`kobe node rotate ${cluster.metadata.name} --dry-run\``
-  return count === 0 || isReplace(facts.observed) ? [] : [note(NodeReason.Unsupported, message, 'Warning')]
+  return count === 0 || facts.profile.launchesMachines ? [] : [note(NodeReason.Unsupported, message, 'Warning')]
 }
 
 /** Returns true if the node's machine is neither running nor stopped. Such a machine accepts no request until its transition ends. */

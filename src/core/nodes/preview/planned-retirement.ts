@@ -19,9 +19,10 @@ import { describePreemption, placementRequest, podsWithoutRoom } from '../limits
 import type { ClusterNode } from '../model.ts'
 import { strandedDaemons } from '../retire/dependents.ts'
 import type { PlannedMove, RolloutPlan } from '../state/cluster-insight.ts'
+import { isDue, isStaying } from '../state/command.ts'
 import { overridesOf } from '../state/overrides.ts'
 import { allOf, type Problem } from '../state/problem.ts'
-import { emptiesNodes, isDue, isRetirement, isStaying } from '../state/retirement.ts'
+import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 
@@ -30,7 +31,7 @@ import { note } from '../state/step.ts'
  * all its batches.
  */
 export function withRetirement(facts: RunFacts, plan: RolloutPlan, placements: readonly PodPlacement[]): RolloutPlan {
-  if (!isRetirement(facts)) return plan
+  if (!facts.profile.leavesNoPod) return plan
   const chosen = facts.observed.members.filter(isDue)
   const data = dataProblem(facts.observed, chosen)
   // `--allow-no-room` skips the check of DaemonSets, because an autoscaler may still add the nodes on which they will run.
@@ -59,7 +60,7 @@ function byWorkload(facts: RunFacts, placements: readonly PodPlacement[]): Map<s
  */
 function roomRefusal(facts: RunFacts, chosen: readonly ClusterNode[]): Problem | undefined {
   const { scheduling } = facts.observed
-  if (scheduling === undefined || !emptiesNodes(facts)) return undefined
+  if (scheduling === undefined || !keepsEmptiedNodes(facts.profile)) return undefined
   const unplaced = podsWithoutRoom(facts, placePods(scheduling, placementRequest(facts, chosen.filter(isServing))))
   const causes = [...byWorkload(facts, unplaced)].flatMap(([workload, [first]]) => {
     if (first === undefined) return []
@@ -89,7 +90,7 @@ function movesOf(facts: RunFacts, placements: readonly PodPlacement[]): PlannedM
 
 function idleWorkloadNotes(facts: RunFacts): Note[] {
   const { scheduling } = facts.observed
-  if (scheduling === undefined || !emptiesNodes(facts)) return []
+  if (scheduling === undefined || !keepsEmptiedNodes(facts.profile)) return []
   const nodesThat = (matches: (member: ClusterNode) => boolean): PlacementNode[] =>
     scheduling.nodes
       .filter(({ metadata }) => [facts.byName.get(metadata.name) ?? []].flat().some(matches))

@@ -13,7 +13,6 @@ import { releaseNode } from '../state/action.ts'
 import { changesOf } from '../state/out-of-date.ts'
 import { restartIdOf } from '../state/restart.ts'
 import { hasNode, isServing, type RunFacts, replacementTarget, wantedOf } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 
 export interface ProjectedCluster {
   /** The projected state after the batches so far. */
@@ -70,7 +69,7 @@ function renewedMember(facts: RunFacts, member: ClusterNode): ClusterNode {
   const { drain: _over, ...rest } = recovered(member)
   const { machine, node } = rest
   if (machine === undefined) return rest
-  if (isReplace(facts.observed) || facts.lock.type === 'Upgrade') return replacedMember(facts, rest, machine)
+  if (facts.profile.launchesMachines || facts.profile.changesVersion) return replacedMember(facts, rest, machine)
   const wanted = changesOf(machine, wantedOf(facts, member))
   const disk = Math.max(machine.settings.rootDiskSizeGB ?? 0, wanted.rootDiskSizeGB ?? 0)
   const settings = { ...machine.settings, ...wanted, ...(disk === 0 ? {} : { rootDiskSizeGB: disk }) }

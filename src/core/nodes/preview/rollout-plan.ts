@@ -36,9 +36,9 @@ import type {
 import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { notInService } from '../state/ledger.ts'
 import { allOf, missingData, type Problem } from '../state/problem.ts'
+import { profileOf } from '../state/profile.ts'
 import { restartReason } from '../state/restart.ts'
 import { differs, isForced, isStopped, type RunFacts, reasonsToUpdate, runFacts } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { drainTimeoutOf } from '../state/timeouts.ts'
 import type { OperationOptions } from '../targets/rotate-request.ts'
@@ -75,7 +75,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
     ...observed,
     // Only earlier operations with the same strategy count, because a replacement and a restart take different amounts of time.
     operations: observed.operations.filter(
-      (operation) => isReplace({ ...observed, operation }) === isReplace(facts.observed),
+      (operation) => profileOf({ ...observed, operation }).launchesMachines === facts.profile.launchesMachines,
     ),
   })
   const { batches, placements, notes, gaps } = yield* request.type === 'Scale'
@@ -149,7 +149,7 @@ function refusals(observed: RolloutObserved, facts: RunFacts, request: RolloutRe
   const entering = refusal(facts.observed)
   if (entering !== undefined) return [entering, ...blind]
   if (observed.upgradeError !== undefined) return [{ reason: NodeReason.NoData, message: observed.upgradeError }]
-  const ofSettings = facts.lock.type === 'Rollout' ? settingsRefusals(observed, facts, request) : []
+  const ofSettings = facts.profile.rollsGroups ? settingsRefusals(observed, facts, request) : []
   // Obstacles are reported only if the settings are valid, because the provider would report invalid settings a second
   // time as an obstacle.
   return [...(ofSettings.length > 0 ? ofSettings : [obstacleRefusal(facts) ?? []].flat()), ...blind]
@@ -157,12 +157,12 @@ function refusals(observed: RolloutObserved, facts: RunFacts, request: RolloutRe
 
 function settingsRefusals(
   observed: RolloutObserved,
-  { observed: asked, spec }: RunFacts,
+  { observed: asked, spec, profile }: RunFacts,
   request: RolloutRequest,
 ): Problem[] {
   const { problems } = observed
-  if (request.settings === undefined) return refuseStored(asked, problems, !isReplace(asked))
-  return settingsProblems(observed, { rollout: !isReplace(asked), nodeGroups: spec.nodeGroups, problems })
+  if (request.settings === undefined) return refuseStored(asked, problems, !profile.launchesMachines)
+  return settingsProblems(observed, { rollout: !profile.launchesMachines, nodeGroups: spec.nodeGroups, problems })
 }
 
 interface PlannedBatches {
@@ -234,7 +234,9 @@ function plannedNode(facts: RunFacts, member: ClusterNode): PlannedNode {
   const reasons = [
     ...causes,
     ...(isStopped(member) ? ['its machine is stopped'] : []),
-    ...(isReplace(facts.observed) && !isStopped(member) ? [notInService(facts.observed, member) ?? []].flat() : []),
+    ...(facts.profile.launchesMachines && !isStopped(member)
+      ? [notInService(facts.observed, member) ?? []].flat()
+      : []),
     ...(isSuspect(member) ? ['its last change has probably broken it'] : []),
     ...(marked ? ['an earlier run left its mark on it'] : []),
   ]

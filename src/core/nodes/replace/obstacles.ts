@@ -12,7 +12,6 @@ import { fitStatus } from '../state/outcome.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { hasMachine, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 import { isSpareMember, surges } from '../state/surge.ts'
 import { scaleTarget } from '../targets/scale-target.ts'
 
@@ -24,7 +23,7 @@ const describe = (obstacles: readonly ProviderObstacle[]): string[] => [
 ]
 
 function matters(facts: RunFacts, { when }: ProviderObstacle, member: ClusterNode): boolean {
-  const isScale = facts.lock.type === 'Scale'
+  const isScale = facts.profile.fate === 'Removed'
   if (when === 'Launching') return !isScale && !isSpareMember(facts, member)
   return hasMachine(member) && (when === undefined || isScale || surges(facts, [member]))
 }
@@ -52,7 +51,7 @@ export function obstacleProblem(facts: RunFacts, leaving: readonly ClusterNode[]
 function allLeaving(facts: RunFacts): ClusterNode[] {
   const { observed, byName } = facts
   if (!(observed.obstacles?.length || observed.obstaclesError) || missingData(observed) !== undefined) return []
-  if (isReplace(observed)) return workOf(facts).queue.flatMap(({ candidates }) => candidates)
+  if (facts.profile.launchesMachines) return workOf(facts).queue.flatMap(({ candidates }) => candidates)
   return scaleTarget(observed)?.nodes.flatMap((name) => byName.get(name) ?? []) ?? []
 }
 

@@ -12,13 +12,14 @@ import { awaitedDaemonSets } from '../availability/daemons.ts'
 import { isFlapping } from '../availability/pod-health.ts'
 import { disturbedWorkloads } from '../availability/workload-health.ts'
 import { isReadyPod, nameWithKind, nodeNameOf, podsOfController, podsOn } from '../availability/workloads.ts'
+import { isStaying } from '../state/command.ts'
 import { named, type Problem } from '../state/problem.ts'
-import { emptiesNodes, isStaying } from '../state/retirement.ts'
+import { keepsEmptiedNodes } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
 /** Returns a problem if a DaemonSet behind a Service has Ready pods, but none on a node that remains after the retirement. */
 export function strandedDaemons(facts: RunFacts): Problem | undefined {
-  if (!emptiesNodes(facts) || !facts.requires.readyPods) return undefined
+  if (!keepsEmptiedNodes(facts.profile) || !facts.requires.readyPods) return undefined
   const services = facts.observed.scheduling?.services
   const stranded = awaitedDaemonSets(facts).flatMap((set) => {
     const ready = podsOfController(facts, set.metadata.uid).filter((pod) => isReadyPod(facts, pod))

@@ -17,7 +17,6 @@ import { stepOf } from '../run/node-step.ts'
 import { planBatch } from '../run/plan-batch.ts'
 import { claim, IN_PLACE, type Procedure, planNext } from '../run/plan-next.ts'
 import { fail } from '../state/outcome.ts'
-import { emptiesNodes, retirementOf } from '../state/retirement.ts'
 import { batchDeadline, isServing, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { failStep, type NextStep, type StepView } from '../state/step-view.ts'
@@ -38,11 +37,11 @@ const REPLACING: Procedure = { ...IN_PLACE, beforeSuccess }
 
 export function planRetirement(facts: RunFacts): Step {
   if (facts.batch !== undefined) return planBatch(facts, facts.batch, retirementStepOf)
-  return planNext(facts, emptiesNodes(facts) ? EMPTYING : REPLACING)
+  return planNext(facts, facts.profile.fate === 'Removed' ? EMPTYING : REPLACING)
 }
 
 function retirementStepOf(facts: RunFacts, entry: BatchNode): StepView {
-  const lastStep = retirementOf(facts)?.hasCommand ? 'Changing' : 'Draining'
+  const lastStep = facts.profile.endedBy === 'Command' ? 'Changing' : 'Draining'
   if (facts.observed.retired?.some(({ name }) => name === entry.name))
     return { entry, member: undefined, step: lastStep, done: true }
   const view = stepOf(facts, entry)

@@ -6,8 +6,9 @@
 import { AUTOSCALER_GUARDS, guardNode, missingGuards } from '../neighbours/guards.ts'
 import { forNodes, labelling } from '../neighbours/node-labels.ts'
 import { nodeFence, releaseNode } from '../state/action.ts'
+import { isDue } from '../state/command.ts'
 import { isHeld } from '../state/node-progress.ts'
-import { emptiesNodes, isDue } from '../state/retirement.ts'
+import { keepsEmptiedNodes } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { withoutRefused } from './refused-writes.ts'
@@ -31,7 +32,7 @@ export function cordonChosenNodes(facts: RunFacts): Step | undefined {
  * of being broken, because the pods that moved there then need the chosen nodes again.
  */
 export function reopenChosenNodes(facts: RunFacts): Step | undefined {
-  if (!emptiesNodes(facts)) return undefined
+  if (!keepsEmptiedNodes(facts.profile)) return undefined
   const actions = forNodes(facts, (node, member) => (isDue(member) && isHeld(node) ? releaseNode(node) : undefined))
   return labelling(withoutRefused(facts, actions), 'returning the chosen nodes to service')
 }

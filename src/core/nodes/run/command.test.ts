@@ -24,7 +24,8 @@ test.each<[CommandFacts, number, string]>([
     operation: { restart: {} },
     lock: { batch },
   })
-  const { status } = planNodeOperation({ ...held, cluster: { ...held.cluster, spec } }, at(minutes))
+  const capabilities = { ...held.capabilities, commandLine: 'Maintain' as const }
+  const { status } = planNodeOperation({ ...held, capabilities, cluster: { ...held.cluster, spec } }, at(minutes))
   expect(status.nodes).toMatchObject([{ name: 'w1', step }])
 })
 

@@ -27,7 +27,7 @@ import type { CommandFacts, MachineFacts } from '../provider-facts.ts'
 import { nodeFence, releaseNode } from '../state/action.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
-import { completedRestart, isRestart, restartIdOf } from '../state/restart.ts'
+import { completedRestart, restartIdOf } from '../state/restart.ts'
 import {
   batchDeadline,
   differs,
@@ -158,7 +158,7 @@ const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: NodeWithMachin
 
 function whileStopped(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const { node } = on.member
-  if ((isRestart(facts) || isSuspect(on.member)) && !entry.stopped)
+  if ((facts.profile.recordsRestarts || isSuspect(on.member)) && !entry.stopped)
     return { step: 'Starting', change: { stopped: true } }
   if (!facts.observed.nodesKnown || node === undefined) return bringUp(facts, entry, on)
   // Either the provider's state lags or the machine went down again. Kobe waits, because starting the machine now would

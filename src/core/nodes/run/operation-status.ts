@@ -20,11 +20,9 @@ import { sameStatus } from '../../status-equality.ts'
 import { deletedPods } from '../availability/records/forced-pods.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { finalGaps } from '../gaps/report-gaps.ts'
-import { runsCommands } from '../state/command.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
-import { isRetirement } from '../state/retirement.ts'
 import { hasMachine, momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { bounded } from '../state/stored-lists.ts'
@@ -93,8 +91,7 @@ const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress =>
 function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Progress {
   // The previous counts are kept while nodes or machines cannot be read, because those nodes would drop out of the counts.
   const { machinesKnown, nodesKnown } = facts.observed
-  if (before.counts !== undefined && facts.lock.type === 'Rollout' && !(machinesKnown && nodesKnown))
-    return unheld(before)
+  if (before.counts !== undefined && facts.profile.rollsGroups && !(machinesKnown && nodesKnown)) return unheld(before)
   const counts = facts.lock.type === 'Destroy' ? countsOfDestroy(facts, before.counts) : countsOf(facts)
   return omitUndefined({
     state: stateOf(facts.observed.cluster),
@@ -118,9 +115,9 @@ function countsOf(facts: RunFacts): OperationCounts {
   if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
   const { queue, leftOut } = workOf(facts)
   const entries = facts.batch?.nodes ?? []
-  // Nodes that are blamed for failing pods count as failed. In a retirement they do not, because the blamed nodes are
-  // those that stay, which are not part of the work.
-  const blamed = isRetirement(facts) ? [] : blamedNodes(facts.lock)
+  // Nodes that are blamed for failing pods count as failed. New and staying nodes do not, because they are not part of
+  // the work.
+  const blamed = facts.profile.fate === 'Returns' ? blamedNodes(facts.lock) : []
   const inFlight = entries.filter((entry) => entry.failed === undefined).length
   const failed = entries.length - inFlight + blamed.length
   const waiting = queue
@@ -129,7 +126,8 @@ function countsOf(facts: RunFacts): OperationCounts {
   // Blamed nodes that were counted as done are subtracted again. In a command-line run that applies to all of them,
   // because its count includes the nodes from before a resume.
   const done =
-    (facts.lock.done ?? 0) - blamed.filter((name) => runsCommands(facts) || facts.lock.changed?.includes(name)).length
+    (facts.lock.done ?? 0) -
+    blamed.filter((name) => facts.profile.driver === 'CommandLine' || facts.lock.changed?.includes(name)).length
   const outOfDate = waiting + inFlight
   return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,

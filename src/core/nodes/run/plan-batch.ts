@@ -28,7 +28,6 @@ import { setCluster } from '../state/held-cluster.ts'
 import { fitStatus } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
 import { allOf } from '../state/problem.ts'
-import { isRestart } from '../state/restart.ts'
 import { batchDeadline, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { failStep, type StepView } from '../state/step-view.ts'
@@ -124,7 +123,7 @@ function withProgress(facts: RunFacts, views: readonly StepView[]): OperationLoc
   const { lock } = facts
   const done = views.filter((view) => view.done)
   const gone = views.filter((view) => view.gone)
-  const withoutNode = isRestart(facts) ? done.filter(({ member }) => member?.node === undefined) : []
+  const withoutNode = facts.profile.recordsRestarts ? done.filter(({ member }) => member?.node === undefined) : []
   const append = (names: string[] | undefined, more: readonly StepView[]) =>
     more.length === 0 ? names : [...(names ?? []), ...more.map(({ entry }) => entry.name)].slice(0, MAX_BATCH)
   return omitUndefined({

@@ -34,15 +34,14 @@ import { labelling, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
 import { releaseNode } from '../state/action.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
-import { runsCommands, unplannedOutage } from '../state/command.ts'
+import { isDue, unplannedOutage } from '../state/command.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { describeUnreported, restorable } from '../state/out-of-date.ts'
 import { end, fail, succeed } from '../state/outcome.ts'
 import { named, type Problem } from '../state/problem.ts'
-import { isRestart } from '../state/restart.ts'
-import { emptiesNodes, isDue, isRetirement } from '../state/retirement.ts'
+import { keepsEmptiedNodes } from '../state/profile.ts'
 import {
   differs,
   isCordonedInAdvance,
@@ -52,7 +51,6 @@ import {
   type RunFacts,
 } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, holding, note, POLL_MS, type Step } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 import { freezesOf, frozen, wait } from './wait.ts'
 
 /** The parts of planning between batches that differ among restarts, rotations and retirements. */
@@ -99,8 +97,8 @@ function resume(facts: RunFacts): Step | undefined {
 function isHealthy(facts: RunFacts, member: ClusterNode): boolean {
   const { node, machine } = member
   if (node === undefined || machine?.state !== 'Running' || !node.ready) return false
-  if (isReplace(facts.observed)) return !isCordonedInAdvance(node)
-  if (emptiesNodes(facts) && isDue(member) && !facts.skipped.has(member.name)) return false
+  if (facts.profile.launchesMachines) return !isCordonedInAdvance(node)
+  if (keepsEmptiedNodes(facts.profile) && isDue(member) && !facts.skipped.has(member.name)) return false
   if (isCordonedForJobs(facts, member)) return freezesOf(facts).length > 0 || pendingProblem(facts) !== undefined
   return node.mark !== node.bootId || !differs(facts, member)
 }
@@ -149,7 +147,7 @@ function begin(facts: RunFacts, procedure: Procedure, pick: BatchSelection): Ste
  * after moving one trial pod. A rotation has no trial pod, so its soak comes before the second batch.
  */
 function soakBetweenBatches(facts: RunFacts): Problem | undefined {
-  if (!isReplace(facts.observed)) return serviceSoakProblem(facts, 'Trial')
+  if (!facts.profile.launchesMachines) return serviceSoakProblem(facts, 'Trial')
   return facts.lock.batches === 1 && hasDisrupted(facts) ? finalSoakProblem(facts) : undefined
 }
 
@@ -179,19 +177,13 @@ function awaitRestartAnswers({ lock, now }: RunFacts, { leftOut }: Work): Step |
   return { reason: first.reason, message: `waiting for ${named(undecided)}: ${first.message}`, wakeAt: [now + POLL_MS] }
 }
 
-function verbOf(facts: RunFacts): string {
-  if (runsCommands(facts)) return isRetirement(facts) ? 'retired' : 'maintained'
-  if (isRestart(facts)) return 'restarted'
-  return isReplace(facts.observed) ? 'replaced' : 'updated'
-}
-
 function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.lock
-  if (runsCommands(facts))
-    return `${plural(done, 'node')} ${verbOf(facts)}${leftOut > 0 ? `, ${leftOut} left out` : ''}`
-  if (isRestart(facts) && leftOut > 0) return `${plural(done, 'node')} restarted, ${leftOut} left out`
-  if (done > 0 || leftOut > 0 || gone !== undefined) return `${plural(done, 'node')} ${verbOf(facts)}`
-  if (isRestart(facts)) return 'no node needed a restart'
+  if (facts.profile.driver === 'CommandLine')
+    return `${plural(done, 'node')} ${facts.profile.words.done}${leftOut > 0 ? `, ${leftOut} left out` : ''}`
+  if (facts.profile.recordsRestarts && leftOut > 0) return `${plural(done, 'node')} restarted, ${leftOut} left out`
+  if (done > 0 || leftOut > 0 || gone !== undefined) return `${plural(done, 'node')} ${facts.profile.words.done}`
+  if (facts.profile.recordsRestarts) return 'no node needed a restart'
   const selected = facts.observed.members.filter((member) => isSelected(facts.observed, member))
   return describeUnreported(selected, facts.lock.wanted ?? []) ?? 'every node was up to date'
 }

@@ -33,11 +33,9 @@ import { type Ledger, settledLedger } from '../state/ledger.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { endsBeforeWork } from '../state/operation.ts'
 import { missingData } from '../state/problem.ts'
-import { isRetirement } from '../state/retirement.ts'
 import { isProviderLost, isServing, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { bounded } from '../state/stored-lists.ts'
-import { isReplace } from '../state/strategy.ts'
 import { blamedNodes } from '../state/suspect.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
@@ -71,7 +69,7 @@ export function releaseHeldNodes(facts: RunFacts): NodeAction[] {
 
 function canRelease(facts: RunFacts, member: ClusterNode, node: NodeFacts): boolean {
   if (isProviderLost(facts)) return node.ready
-  if (isReplace(facts.observed)) return isServing(member)
+  if (facts.profile.launchesMachines) return isServing(member)
   const entry = facts.entries.get(member.name)
   if (entry !== undefined) {
     if (neverWentDown(facts, entry, member)) return true
@@ -131,7 +129,7 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
 }
 
 /** Returns the nodes to list in the final status. Each is shown as Failed or Skipped, and none with a step in progress. */
-function unfinishedNodes({ lock, batch, byName, spec }: RunFacts): NonNullable<Step['nodes']> {
+function unfinishedNodes({ lock, batch, byName, profile }: RunFacts): NonNullable<Step['nodes']> {
   const row = (name: string, step: NodeStep, message = '') => ({
     name,
     group: byName.get(name)?.group ?? 'unknown',
@@ -139,7 +137,7 @@ function unfinishedNodes({ lock, batch, byName, spec }: RunFacts): NonNullable<S
     message,
   })
   return [
-    ...(isRetirement({ spec }) ? [] : blamedNodes(lock)).map((name) => row(name, 'Failed', lock.suspicion?.cause)),
+    ...(profile.fate === 'Returns' ? blamedNodes(lock) : []).map((name) => row(name, 'Failed', lock.suspicion?.cause)),
     ...(batch?.nodes ?? []).map(({ name, failed, skipped }) =>
       row(name, failed ? 'Failed' : 'Skipped', failed?.message ?? skipped),
     ),

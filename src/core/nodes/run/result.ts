@@ -5,7 +5,6 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
-import { changedNodeNoun } from '../availability/proof/moved-pods.ts'
 import { lacksProof } from '../availability/proof/proof.ts'
 import { describeUnsoundNodes } from '../availability/proof/watched-nodes.ts'
 import { damageAfter } from '../availability/records/damage.ts'
@@ -23,16 +22,13 @@ import { hasDisruptedService } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import { excludingDaemons } from '../neighbours/guards.ts'
 import { activeChecks } from '../state/checks.ts'
-import { runsCommands } from '../state/command.ts'
 import { describeLedger, isUnclear, settledLedger } from '../state/ledger.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { named } from '../state/problem.ts'
-import { isRetirement, retirementOf } from '../state/retirement.ts'
 import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
-import { isReplace } from '../state/strategy.ts'
 import { blamedNodes, isSuspect } from '../state/suspect.ts'
 import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
@@ -84,10 +80,9 @@ function headline(facts: RunFacts, outcome: Outcome): string | undefined {
 }
 
 function missingProof(facts: RunFacts, { phase }: Outcome): string | undefined {
-  const hasChanged = (isRetirement(facts) ? facts.lock.batches : facts.lock.changed) !== undefined
-  const noun = retirementOf(facts)?.replaces ? 'new node' : changedNodeNoun(facts)
+  const hasChanged = (facts.profile.fate === 'Returns' ? facts.lock.changed : facts.lock.batches) !== undefined
   return phase === 'Succeeded' && hasChanged && lacksProof(facts)
-    ? `Not proven: no pod that Kobe moved has run on a ${noun}`
+    ? `Not proven: no pod that Kobe moved has run on a ${facts.profile.words.target}`
     : undefined
 }
 
@@ -171,11 +166,11 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
     ...list('blocked too', alsoBlocked(facts, outcome)),
     ...list(
       isDeleted(facts) || hasUnclearSurge(facts) ? 'left to you' : 'left for the next rotation',
-      isReplace(facts.observed) ? describeLedger(facts.observed) : [],
+      facts.profile.launchesMachines ? describeLedger(facts.observed) : [],
     ),
     // A command-line run omits its cordoned nodes here, because it lists them itself, with the outcome of their commands.
     ...list('Needs attention', [
-      ...(runsCommands(facts) ? [] : leftBehind(facts)),
+      ...(facts.profile.driver === 'CommandLine' ? [] : leftBehind(facts)),
       ...excludedNodes(facts),
       ...(outcome.phase === 'Cancelled' ? describeUnsoundNodes(facts) : []),
       ...refusedWrites(facts, outcome),
@@ -194,7 +189,7 @@ const list = (title: string, parts: readonly string[]): string[] =>
 
 function leftOut(facts: RunFacts, { phase }: Outcome): LeftOut[] {
   if (phase === 'Cancelled' || phase === 'Superseded') return []
-  const unlisted = facts.lock.type === 'Rollout' && facts.observed.machinesKnown ? unlistedMachines(facts) : []
+  const unlisted = facts.profile.rollsGroups && facts.observed.machinesKnown ? unlistedMachines(facts) : []
   return [
     ...workOf(facts).leftOut,
     ...unlisted.map(({ name }) => ({
@@ -210,7 +205,7 @@ function failedRepairHint(facts: RunFacts): string {
   const dead = [...facts.entries.keys()]
     .flatMap((name) => facts.byName.get(name) ?? [])
     .filter((one) => !isServing(one))
-  const isFirst = facts.lock.repairs === (facts.lock.batches ?? 0) + 1 && !isReplace(facts.observed)
+  const isFirst = facts.lock.repairs === (facts.lock.batches ?? 0) + 1 && !facts.profile.launchesMachines
   return isFirst && dead.length > 0 ? unreadyHint(facts, dead) : ''
 }
 

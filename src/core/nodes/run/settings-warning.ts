@@ -10,11 +10,10 @@ import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { note } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 
 export function withSettingsWarning(facts: RunFacts, step: Step): Step {
   if (facts.observed.operation.spec.supersededBy !== undefined) return step
-  const replaces = isReplace(facts.observed)
+  const replaces = facts.profile.launchesMachines
   const changed = facts.spec.nodeGroups.filter(({ name, settings }) => {
     const wanted = facts.wanted.get(name)
     if (wanted === undefined) return false

@@ -43,8 +43,7 @@ import { isFailing } from '../state/checks.ts'
 import { fail } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
-import { isRestart, restartIdOf } from '../state/restart.ts'
-import { isRetirement } from '../state/retirement.ts'
+import { recordsThisRestart } from '../state/restart.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { batchDeadline, momentOf, nodeDeadline, nodeTimeoutMs } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
@@ -280,8 +279,7 @@ function withCulprit(facts: RunFacts, suspicion: Suspicion): Suspicion {
 function lastWrite(facts: RunFacts, { culprit, raisedBy }: Suspicion, node: NodeFacts): NodeAction[] {
   if (raisedBy === 'Node' && node.cordon === 'none' && !node.suspect) return [suspectNode(node, 'Cordon')]
   if (node.suspect === 'Cordoned') return culprit === 'Workloads' ? [suspectNode(node, 'Uncordon')] : []
-  const isRecorded = isRestart(facts) && node.annotations?.[Annotation.restartId] === restartIdOf(facts)
-  return culprit === 'Nodes' && isRecorded ? [suspectNode(node, 'Repeat')] : []
+  return culprit === 'Nodes' && recordsThisRestart(facts, node) ? [suspectNode(node, 'Repeat')] : []
 }
 
 function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raisedBy }: Suspicion): Problem {
@@ -300,7 +298,7 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raised
   }
   return {
     reason: failure === undefined ? NodeReason.PodsNotReady : NodeReason.PodsFailing,
-    message: `new pods of ${owners} do not run on ${isRetirement(facts) ? 'the chosen' : 'unchanged'} nodes either (${failure ?? 'not Ready'}), so ${subjectOfDoubt(facts, nodes)} is not the cause`,
+    message: `new pods of ${owners} do not run on ${facts.profile.fate === 'Returns' ? 'unchanged' : 'the chosen'} nodes either (${failure ?? 'not Ready'}), so ${subjectOfDoubt(facts, nodes)} is not the cause`,
   }
 }
 

@@ -11,7 +11,6 @@ import type { NodeFacts } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { named } from '../state/problem.ts'
-import { isRetirement } from '../state/retirement.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { holding, POLL_MS, report } from '../state/step.ts'
@@ -24,7 +23,7 @@ export const unique = (values: readonly string[]): string[] => [...new Set(value
  * so it says "the state of".
  */
 export const subjectOfDoubt = (facts: RunFacts, nodes: readonly string[]): string =>
-  `${isRetirement(facts) ? 'the state' : 'the change'} of ${named(nodes)}`
+  `${facts.profile.fate === 'Returns' ? 'the change' : 'the state'} of ${named(nodes)}`
 
 export function storeSuspicion(facts: RunFacts, suspicion: Suspicion): Step {
   return {

@@ -2,9 +2,11 @@
  * Tracks the nodes on which operations have failed. A failure is over when its nodes are repaired, and not when some
  * later operation succeeds.
  */
+
 import { MAX_BATCH, type ManagedClusterStatus, type Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
+import { profileOf } from '../state/profile.ts'
 import { completedRestart, requestedRestart } from '../state/restart.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 
@@ -29,11 +31,11 @@ export function failedNodesAfter(facts: RunFacts): string[] | undefined {
 
 /** Returns `status.upgrade` for the time after this operation. */
 export function upgradeAfter(
-  { observed, lock, batch, byName }: RunFacts,
+  { observed, batch, byName }: RunFacts,
   { phase }: Outcome,
 ): ManagedClusterStatus['upgrade'] {
   const record = observed.cluster.status?.upgrade
-  if (lock.type === 'Upgrade' && phase === 'Succeeded') return undefined
+  if (profileOf(observed).changesVersion && phase === 'Succeeded') return undefined
   const isPast = batch?.nodes.some(({ name, upgrade }) => upgrade === 'Node' && byName.get(name)?.type === 'control')
   return record && isPast ? { ...record, clusterStepDone: true } : record
 }

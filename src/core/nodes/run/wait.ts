@@ -13,7 +13,6 @@ import type { Problem, TimedProblem } from '../state/problem.ts'
 import { allOf } from '../state/problem.ts'
 import { momentOf, nodeDeadline, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, type Step } from '../state/step.ts'
-import { isReplace } from '../state/strategy.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
 import { isScaleUp } from '../targets/scale-target.ts'
 import { withFailure } from './auto-freeze.ts'
@@ -114,6 +113,6 @@ const blockedFor = (duration: string, { reason, message }: Problem): Problem => 
 
 /** Returns the step for a hard failure between batches, which freezes a rotation and fails any other operation. */
 export function giveUp(facts: RunFacts, problem: Problem): Step {
-  if (!isReplace(facts.observed)) return fail(facts, problem)
+  if (!facts.profile.freezes) return fail(facts, problem)
   return { ...problem, actions: [setLock(facts.observed.cluster, withFailure(facts, problem))] }
 }

@@ -32,7 +32,6 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { note, report, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
-import { isReplace } from '../state/strategy.ts'
 import { withFailure } from './auto-freeze.ts'
 import {
   canRunJobs,
@@ -260,8 +259,7 @@ function settle(
 function stopped(facts: RunFacts, problem: Problem): OperationLock {
   const { lock } = facts
   const { outcome, freeze } = lock
-  if (outcome === undefined && isReplace(facts.observed))
-    return freeze === undefined ? withFailure(facts, problem) : lock
+  if (outcome === undefined && facts.profile.freezes) return freeze === undefined ? withFailure(facts, problem) : lock
   const reason = outcome?.phase === 'Failed' ? outcome.reason : problem.reason
   const message = outcome === undefined ? problem.message : fitStatus(`${outcome.message}; then ${problem.message}`)
   return { ...lock, outcome: { phase: 'Failed', reason, message } }

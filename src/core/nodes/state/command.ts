@@ -19,20 +19,10 @@ export const MAINTENANCE_OWNER = `${MAINTAINED_CLUSTER.namespace}/${MAINTAINED_C
 
 export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean => spec.provider.type === COMMAND_PROVIDER
 
-/**
- * How `kobe node drill` drains a node. `Plain` evicts as `kubectl drain` does, so only PodDisruptionBudgets delay it.
- * `Careful` follows every safety rule of a rollout.
- */
-export type DrillPace = 'Plain' | 'Careful'
+export const isStaying = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'NotChosen'
 
-/**
- * Returns how `kobe node drill` drains nodes, or undefined for any other run. The field is not in the CRD, and exists
- * only inside that CLI process.
- */
-export const drillPaceOf = ({ spec }: Pick<ManagedCluster, 'spec'>): DrillPace | undefined =>
-  (spec.provider as { readonly drill?: DrillPace }).drill
-
-export const drainsPlainly = (cluster: Pick<ManagedCluster, 'spec'>): boolean => drillPaceOf(cluster) === 'Plain'
+/** Returns true if the node is selected for the run, and its command has not started yet. */
+export const isDue = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'Due'
 
 export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): boolean => cluster === MAINTENANCE_OWNER
 

@@ -1,4 +1,5 @@
 /** Decides which hooks an operation runs, and defines the labels by which their Jobs are found. */
+
 import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
 import type { ManagedClusterSpec, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
@@ -8,7 +9,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type JobSettings, upgradeSettings } from '../../node-jobs/render-job.ts'
 import type { NodesObserved } from '../model.ts'
 import { isAcceptedByAnnotation } from './overrides.ts'
-import { isReplace } from './strategy.ts'
+import { profileOf } from './profile.ts'
 import { withLeadingV } from './version.ts'
 
 export const HOOK_COMPONENT = 'node-hook'
@@ -24,9 +25,10 @@ interface Run {
   readonly lock: OperationLock
 }
 
-function kindOf({ observed, lock: { type, scale } }: Run): NonNullable<Hook['operations']>[number] | undefined {
-  if (type === 'Rollout') return isReplace(observed) ? 'Replace' : 'Restart'
-  if (type === 'Upgrade') return type
+function kindOf({ observed, lock: { scale } }: Run): NonNullable<Hook['operations']>[number] | undefined {
+  const { rollsGroups, launchesMachines, changesVersion } = profileOf(observed)
+  if (rollsGroups) return launchesMachines ? 'Replace' : 'Restart'
+  if (changesVersion) return 'Upgrade'
   return scale !== undefined && scale.to < scale.from ? 'ScaleDown' : undefined
 }
 
@@ -69,7 +71,7 @@ export function targetVersion({ observed }: Run): string | undefined {
 /** Returns the settings of the Job with which the provider will upgrade each node, or an empty list if there is none. */
 export function upgradeJobOf(run: Run): JobSettings[] {
   const { reboot } = run.observed.cluster.spec.provider
-  if (run.lock.type !== 'Upgrade' || reboot?.upgrade === undefined) return []
+  if (!profileOf(run.observed).changesVersion || reboot?.upgrade === undefined) return []
   return [upgradeSettings(reboot, reboot.upgrade, targetVersion(run) ?? '')]
 }
 

@@ -10,6 +10,7 @@
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-status.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { missingDaemons } from '../../placement/daemons.ts'
@@ -19,7 +20,6 @@ import { lockOf } from './held-cluster.ts'
 import { carryOver, sameTaint } from './inheritance.ts'
 import { launchedAtOf } from './out-of-date.ts'
 import { named } from './problem.ts'
-import { allowsSurge } from './strategy.ts'
 
 export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
 
@@ -95,6 +95,9 @@ export function afterTerminations(view: NodesObserved, group: string, machineIds
   })
   return surges === undefined ? view : { ...view, cluster: { ...cluster, status: { ...cluster.status, surges } } }
 }
+
+export const allowsSurge = ({ maxSurge }: Pick<NodeOperationSpec, 'maxSurge'>): boolean =>
+  Number.parseInt(String(maxSurge), 10) !== 0
 
 /** Returns how many machines the operation may add to the group before it drains old ones. */
 export function surgeRoom(observed: NodesObserved, group: string): number {

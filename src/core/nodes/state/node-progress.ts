@@ -1,6 +1,5 @@
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
-import { isRestart } from './restart.ts'
 import { differs, type RunFacts } from './run-facts.ts'
 import { isSuspect } from './suspect.ts'
 
@@ -23,7 +22,7 @@ export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Cluster
   entry.restoring !== true &&
   entry.upgrade === undefined &&
   entry.stopped !== true &&
-  (isRestart(facts) || isSuspect(member) || facts.lock.type !== 'Rollout' || differs(facts, member))
+  (facts.profile.recordsRestarts || isSuspect(member) || !facts.profile.rollsGroups || differs(facts, member))
 
 export const isHeld = (node: NodeFacts): boolean =>
   !node.keepsCordon &&

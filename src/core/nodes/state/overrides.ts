@@ -7,9 +7,8 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Overrides } from '../../../api/v1alpha1/overrides.ts'
 import type { Note } from '../../plan.ts'
 import type { NodesObserved } from '../model.ts'
-import { drainsPlainly } from './command.ts'
 import { named, type Problem } from './problem.ts'
-import { isRetirement } from './retirement.ts'
+import { profileOf } from './profile.ts'
 import { note } from './step.ts'
 
 export const overridesOf = ({ operation }: NodesObserved): Overrides => operation.spec.overrides ?? {}
@@ -20,7 +19,8 @@ export const overridesOf = ({ operation }: NodesObserved): Overrides => operatio
  */
 export function requirementsOf(observed: NodesObserved) {
   const { allowPendingPods, allowNoRoom, acceptDamage } = overridesOf(observed)
-  const awaitsPods = !allowPendingPods && !drainsPlainly(observed.cluster)
+  const { drainsPlainly, leavesNoPod } = profileOf(observed)
+  const awaitsPods = !allowPendingPods && !drainsPlainly
   return {
     /** Whether workloads and DaemonSets must be Ready again, and a pod whose replacement would fail keeps its node from being drained. */
     readyPods: awaitsPods,
@@ -28,7 +28,7 @@ export function requirementsOf(observed: NodesObserved) {
      * Whether evicted pods must find a node. In a retirement, `allowNoRoom` does not turn this off, because there it
      * only means that an autoscaler will add the node.
      */
-    room: awaitsPods && (isRetirement(observed.cluster) || !allowNoRoom),
+    room: awaitsPods && (leavesNoPod || !allowNoRoom),
     /** Whether workloads that earlier operations left with too few Ready pods must recover first. */
     repair: awaitsPods && !acceptDamage,
   }
@@ -65,7 +65,7 @@ export function overrideNotes(observed: NodesObserved): Note[] {
   return [
     acceptDamage && 'acceptDamage: short workloads and failed hooks of earlier operations are not waited for',
     allowNoRoom &&
-      `allowNoRoom: pods are evicted even if they fit on no node${isRetirement(observed.cluster) ? ', and the run waits until they have one' : ''}`,
+      `allowNoRoom: pods are evicted even if they fit on no node${profileOf(observed).leavesNoPod ? ', and the run waits until they have one' : ''}`,
     allowPendingPods &&
       'allowPendingPods: the operation continues while evicted pods are unschedulable or fail, and does not wait until workloads and DaemonSets are Ready',
     allowTaints && `allowTaints: changed nodes may get the taints ${allowTaints.join(', ')}`,

@@ -7,7 +7,7 @@ import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
-import type { ClusterNode, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 
 /** The Node condition type that conventionally signals that a reboot is required. */
 const REBOOT_REQUIRED = 'RebootRequired'
@@ -23,13 +23,17 @@ export function restartIdOf({ observed: { operation } }: Pick<Run, 'observed'>):
   return restart === undefined ? undefined : (restart.id ?? operation.metadata.uid)
 }
 
-export const isRestart = (run: Run): boolean => restartIdOf(run) !== undefined
-
 export function completedRestart(run: Run, { name, node, machine }: ClusterNode): boolean {
   if (node?.suspect === 'Cordoned' || machine?.command?.stage === 'Due') return false
   if (machine?.command?.stage === 'Done') return true
   if (node === undefined) return run.lock.restarted?.includes(name) ?? false
-  return isRestart(run) && node.annotations?.[Annotation.restartId] === restartIdOf(run)
+  return recordsThisRestart(run, node)
+}
+
+/** Returns true if the Node records that it has had the operation's rolling restart. */
+export function recordsThisRestart(run: Run, { annotations }: NodeFacts): boolean {
+  const restartId = restartIdOf(run)
+  return restartId !== undefined && annotations?.[Annotation.restartId] === restartId
 }
 
 /** Returns why the operation has to restart this node, or undefined if it does not. */

@@ -15,12 +15,13 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { labelsMatch } from '../../../base/label-selector.ts'
 import type { ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
-import { commandTimeMs, runsCommands } from './command.ts'
+import { commandTimeMs } from './command.ts'
 import { isFailedReplacement, replacementRecordOf, withGroupImage } from './ledger.ts'
 import { launchedAtOf, outOfDate, type ReplacementTarget, replacementReasons } from './out-of-date.ts'
 import { requirementsOf } from './overrides.ts'
 import type { Problem } from './problem.ts'
-import { isReplace } from './strategy.ts'
+import type { Profile } from './profile.ts'
+import { profileOf } from './profile.ts'
 import { isSuspect } from './suspect.ts'
 import { nodeTimeoutOf } from './timeouts.ts'
 import { isBehind } from './version.ts'
@@ -30,6 +31,7 @@ export interface RunFacts {
   readonly now: number
   readonly spec: ManagedClusterSpec
   readonly lock: OperationLock
+  readonly profile: Profile
   readonly requires: ReturnType<typeof requirementsOf>
   readonly groups: ReadonlyMap<string, NodeGroup>
   readonly byName: ReadonlyMap<string, ClusterNode>
@@ -58,6 +60,7 @@ export function runFacts(observed: NodesObserved, lock: OperationLock, now: numb
     now,
     spec,
     lock,
+    profile: profileOf(observed),
     requires: requirementsOf(observed),
     groups: new Map(spec.nodeGroups.map((group) => [group.name, group])),
     byName: new Map(observed.members.map((member) => [member.name, member])),
@@ -118,8 +121,8 @@ export function replacementTarget(facts: RunFacts, member: ClusterNode): Replace
 
 export function reasonsToUpdate(facts: RunFacts, member: ClusterNode): string[] {
   const { version } = facts.observed.operation.spec
-  if (facts.lock.type === 'Upgrade') return replacementReasons(member, { settings: {}, version })
-  return isReplace(facts.observed)
+  if (facts.profile.changesVersion) return replacementReasons(member, { settings: {}, version })
+  return facts.profile.launchesMachines
     ? replacementReasons(member, replacementTarget(facts, member))
     : outOfDate(member.machine, wantedOf(facts, member))
 }
@@ -132,7 +135,7 @@ export const isOrphan = ({ machine, node }: ClusterNode): boolean =>
   machine === undefined && node?.ready === false && node.labels?.[Label.rotation] !== undefined
 
 export const differs = (facts: RunFacts, member: ClusterNode): boolean =>
-  facts.lock.type === 'Upgrade'
+  facts.profile.changesVersion
     ? isBehind(member, facts.observed.operation.spec.version ?? '')
     : reasonsToUpdate(facts, member).length > 0
 
@@ -202,7 +205,10 @@ export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: strin
 export function batchDeadline(facts: RunFacts): number {
   const { startedAt, surge, drainStartedAt, soakSeconds = 0 } = facts.batch ?? {}
   const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
-  const commandMs = runsCommands(facts) ? commandTimeMs(facts.observed, momentOf(startedAt, facts.now), facts.now) : 0
+  const commandMs =
+    facts.profile.driver === 'CommandLine'
+      ? commandTimeMs(facts.observed, momentOf(startedAt, facts.now), facts.now)
+      : 0
   return nodeDeadline(facts, startedAt) + commandMs + soakSeconds * 1000 + (parseDuration(drainTimeout ?? '') ?? 0)
 }
 

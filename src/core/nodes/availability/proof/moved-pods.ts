@@ -9,10 +9,8 @@ import { someOf } from '../../../../base/some-of.ts'
 import { needsNewPlace } from '../../../drain/filters.ts'
 import { controllerKey, podName } from '../../../drain/pod.ts'
 import { named, type Problem } from '../../state/problem.ts'
-import { completedRestart, isRestart } from '../../state/restart.ts'
-import { isRetirement } from '../../state/retirement.ts'
+import { completedRestart } from '../../state/restart.ts'
 import { differs, momentOf, type RunFacts } from '../../state/run-facts.ts'
-import { isReplace } from '../../state/strategy.ts'
 import { byController } from '../evicted-pods.ts'
 import { createdAt, failureOf, isUnready } from '../pod-health.ts'
 import { workloadHealth } from '../workload-health.ts'
@@ -22,8 +20,8 @@ import { findWorkload, isNodeDown, nodeNameOf, workloadOfPod } from '../workload
  * Returns true if the operation changes nodes in place, so that moved pods can test the change. Operations that replace
  * nodes or scale down only wait for their workloads to be Ready.
  */
-export const provesChange = ({ lock, observed }: RunFacts): boolean =>
-  lock.type === 'Upgrade' || (lock.type === 'Rollout' && !isReplace(observed))
+export const provesChange = ({ profile }: RunFacts): boolean =>
+  profile.endedBy !== 'Provider' && (profile.rollsGroups || profile.changesVersion)
 
 /** Returns true if the operation checks that the nodes which it changes can run pods. */
 export const checksChange = (facts: RunFacts): boolean => provesChange(facts) && facts.requires.readyPods
@@ -35,8 +33,8 @@ export const checksChange = (facts: RunFacts): boolean => provesChange(facts) &&
 export const changedNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
   if (!checksChange(facts)) return new Set()
   const { members, cluster } = facts.observed
-  if (isRetirement(facts)) return nodesOnTrial(facts)
-  const unproven = new Set(isRestart(facts) ? [] : cluster.status?.unprovenNodes)
+  if (facts.profile.fate !== 'Returns') return nodesOnTrial(facts)
+  const unproven = new Set(facts.profile.recordsRestarts ? [] : cluster.status?.unprovenNodes)
   const earlier = members.filter(
     (one) => completedRestart(facts, one) || (unproven.has(one.name) && !differs(facts, one)),
   )
@@ -56,9 +54,6 @@ export const nodesOnTrial = ({ observed }: RunFacts): Set<string> =>
  */
 export const isNewOnItsNode = ({ byName }: RunFacts, pod: TrimmedPod): boolean =>
   createdAt(pod) >= (byName.get(nodeNameOf(pod))?.machine?.command?.trialSince ?? 0)
-
-/** Returns the noun that messages use for a node which has to show that it can run moved pods. */
-export const changedNodeNoun = (facts: RunFacts): string => (isRetirement(facts) ? 'staying node' : 'changed node')
 
 /** Returns, by the UID of each controller whose pods were moved, how many of its pods were not Ready before the move. */
 export const movedControllers = memoize((facts: RunFacts): ReadonlyMap<string, number> => {
@@ -146,7 +141,7 @@ export function describeUnready(facts: RunFacts, pods: readonly TrimmedPod[]): s
   const nodes = named([...new Set(pods.map(nodeNameOf))].sort())
   const cause = (pods[0] && failureOnNode(facts, pods[0])) ?? 'not Ready'
   const subject = plural(pods.length, 'moved pod does', 'moved pods do')
-  return `${subject} not run on ${nodes}${isRetirement(facts) ? '' : ' after the change'}: ${someOf(pods.map(podName))} (${cause})`
+  return `${subject} not run on ${nodes}${facts.profile.fate === 'Returns' ? ' after the change' : ''}: ${someOf(pods.map(podName))} (${cause})`
 }
 
 /** Returns a problem while moved pods fail on changed nodes. It keeps the operation from spreading the change to further healthy nodes. */

@@ -22,8 +22,7 @@ import type { ClusterNode } from '../../model.ts'
 import { serviceChecks } from '../../state/checks.ts'
 import { isSilent } from '../../state/leases.ts'
 import type { Problem } from '../../state/problem.ts'
-import { isRestart } from '../../state/restart.ts'
-import { emptiesNodes, retirementOf } from '../../state/retirement.ts'
+import { keepsEmptiedNodes } from '../../state/profile.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { bounded } from '../../state/stored-lists.ts'
 import { isSuspect } from '../../state/suspect.ts'
@@ -37,7 +36,6 @@ import type { WorkloadHealth } from '../workload-health.ts'
 import { disturbedWorkloads, healthOfPod, waitsForBatch, workloadHealth } from '../workload-health.ts'
 import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf, podsOfController } from '../workloads.ts'
 import {
-  changedNodeNoun,
   changedNodes,
   checksChange,
   failingOnChangedNodes,
@@ -64,7 +62,7 @@ export function soakMs(facts: RunFacts): number {
   if (pace.soakTime !== undefined) return parseDuration(pace.soakTime) ?? 0
   if (serviceChecks(facts).length > 0) return DEFAULT_SERVICE_SOAK_MS
   // A retirement with a command gets the longest default soak, because the command may delete the old node, which cannot be undone.
-  return retirementOf(facts)?.hasCommand ? MAX_DEFAULT_SOAK_MS : defaultSoakMs(batchMs(facts))
+  return facts.profile.endedBy === 'Command' ? MAX_DEFAULT_SOAK_MS : defaultSoakMs(batchMs(facts))
 }
 
 /**
@@ -81,7 +79,7 @@ export const provingNodes = (facts: RunFacts): ReadonlySet<string> =>
 export const lacksProof = (facts: RunFacts): boolean =>
   !facts.lock.proven &&
   facts.spec.pace.canary !== 'Off' &&
-  (changedNodes(facts).size > 0 || (emptiesNodes(facts) && checksChange(facts)))
+  (changedNodes(facts).size > 0 || (keepsEmptiedNodes(facts.profile) && checksChange(facts)))
 
 /**
  * Returns the batch's nodes that must wait until the change is proven. A node whose upgrade has begun does not wait,
@@ -148,7 +146,9 @@ export function withChanged(lock: OperationLock, nodes: readonly string[]): Oper
  * progress on the Nodes.
  */
 export const unprovenNodesAfter = (facts: RunFacts): string[] | undefined =>
-  !isRestart(facts) && (lacksProof(facts) || facts.lock.suspicion) ? bounded([...changedNodes(facts)]) : undefined
+  !facts.profile.recordsRestarts && (lacksProof(facts) || facts.lock.suspicion)
+    ? bounded([...changedNodes(facts)])
+    : undefined
 
 /** Returns the lock with the progress of the soak, and with the time since which moved pods have been failing on changed nodes. */
 export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
@@ -234,7 +234,7 @@ export function soakProblem(facts: RunFacts): Problem | undefined {
   const what =
     pod === undefined
       ? 'the pods of the first batch'
-      : `${podName(pod)} on the ${changedNodeNoun(facts)} ${nodeNameOf(pod)}`
+      : `${podName(pod)} on the ${facts.profile.words.target} ${nodeNameOf(pod)}`
   return { reason: NodeReason.Baking, message: `${what} must stay Ready until ${formatTimestamp(until)}` }
 }
 
@@ -268,11 +268,16 @@ function unplacedProblem(facts: RunFacts, workloads: readonly WorkloadHealth[]):
       !creationRefusal(facts, workload) &&
       (uncreated > 0 ||
         unready.some((pod) =>
-          terminating.length > 0 || emptiesNodes(facts) ? lacksNode(pod) : podState(facts, pod).kind === 'Pending',
+          terminating.length > 0 || keepsEmptiedNodes(facts.profile)
+            ? lacksNode(pod)
+            : podState(facts, pod).kind === 'Pending',
         )),
   )
-  const message = `a pod of ${open?.workload.name} moves first, to show that a ${changedNodeNoun(facts)} runs pods`
-  return open && ((emptiesNodes(facts) && pendingProblem(facts)) || { reason: NodeReason.PodsNotReady, message })
+  const message = `a pod of ${open?.workload.name} moves first, to show that a ${facts.profile.words.target} runs pods`
+  return (
+    open &&
+    ((keepsEmptiedNodes(facts.profile) && pendingProblem(facts)) || { reason: NodeReason.PodsNotReady, message })
+  )
 }
 
 function triedWorkloads(facts: RunFacts): WorkloadHealth[] {
@@ -290,6 +295,6 @@ export function proofProblem(facts: RunFacts, isDrained = false): Problem | unde
   if (failing !== undefined || !lacksProof(facts) || hasPodsWaitingForBatch(facts)) return failing
   const pod = unreadyOnChangedNodes(facts).unready[0] ?? readyOnChangedNodes(facts)[0]
   if (pod === undefined) return unplacedProblem(facts, isDrained ? disturbedWorkloads(facts) : triedWorkloads(facts))
-  const message = `${podName(pod)} has yet to show that the ${changedNodeNoun(facts)} ${nodeNameOf(pod)} runs pods`
+  const message = `${podName(pod)} has yet to show that the ${facts.profile.words.target} ${nodeNameOf(pod)} runs pods`
   return soakProblem(facts) ?? { reason: NodeReason.PodsNotReady, message }
 }

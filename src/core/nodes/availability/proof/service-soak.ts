@@ -21,7 +21,6 @@ import { needsNewPlace } from '../../../drain/filters.ts'
 import type { HealthFacts } from '../../model.ts'
 import { describeResult, isFailing, resultOfCheck, serviceChecks } from '../../state/checks.ts'
 import { named, type Problem } from '../../state/problem.ts'
-import { isRetirement } from '../../state/retirement.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS } from '../../state/step.ts'
 import { truncate } from '../../state/step-view.ts'
@@ -50,7 +49,9 @@ const MAX_EXTRA_SOAKS = 8
  */
 export const nodesWithChange = memoize(
   (facts: RunFacts): ReadonlySet<string> =>
-    isRetirement(facts) ? nodesOnTrial(facts) : new Set([...changedNodes(facts), ...(facts.lock.changed ?? [])]),
+    facts.profile.fate !== 'Returns'
+      ? nodesOnTrial(facts)
+      : new Set([...changedNodes(facts), ...(facts.lock.changed ?? [])]),
 )
 
 export const movedPodsOnChangedNodes = (facts: RunFacts): TrimmedPod[] =>

@@ -8,14 +8,13 @@ import type { BlockCause } from '../../../drain/model.ts'
 import { isCritical, podName, toleratesCordon } from '../../../drain/pod.ts'
 import { successorFits } from '../../../placement/successor-fits.ts'
 import type { Problem } from '../../state/problem.ts'
-import { emptiesNodes } from '../../state/retirement.ts'
+import { keepsEmptiedNodes } from '../../state/profile.ts'
 import { isForced, type RunFacts } from '../../state/run-facts.ts'
 import { keptPods } from '../index.ts'
 import { hasMembers } from '../members.ts'
 import { isFlapping } from '../pod-health.ts'
 import { type WorkloadHealth, workloadHealth } from '../workload-health.ts'
 import { findWorkload, isLive, leavingWorkloads, nodeNameOf } from '../workloads.ts'
-import { changedNodeNoun } from './moved-pods.ts'
 import { hasPodsWaitingForBatch, lacksProof, nodesAwaitingProof, pendingTrial, provingNodes } from './proof.ts'
 
 /**
@@ -70,7 +69,7 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
     candidates.find(({ pod }) => pod === pending) ??
     candidates.find(({ pod }) => successorFits(scheduling, pod, to)) ??
     // When nodes are retired without replacements, a pod that fits nowhere is acceptable, because an autoscaler is expected to add a node.
-    (emptiesNodes(facts) ? candidates[0] : undefined)
+    (keepsEmptiedNodes(facts.profile) ? candidates[0] : undefined)
   return chosen && { pod: chosen.pod.metadata.uid, workload: chosen.workload.uid }
 }
 
@@ -84,6 +83,6 @@ export function dueTrialProblem(facts: RunFacts): Problem | undefined {
   if (pod === undefined || !isLive(pod)) return undefined
   return {
     reason: NodeReason.PodsNotReady,
-    message: `${podName(pod)} moves first, to show that a ${changedNodeNoun(facts)} runs pods`,
+    message: `${podName(pod)} moves first, to show that a ${facts.profile.words.target} runs pods`,
   }
 }

@@ -19,7 +19,7 @@ import type { ClusterNode, HealthFacts, NodeFacts } from '../../model.ts'
 import { activeChecks, nodeChecks, resultOfCheck } from '../../state/checks.ts'
 import { allowedTaintKeys, overridesOf } from '../../state/overrides.ts'
 import { named, type Problem } from '../../state/problem.ts'
-import { completedRestart, isRestart } from '../../state/restart.ts'
+import { completedRestart } from '../../state/restart.ts'
 import { differs, isServing, momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { bounded } from '../../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../../state/suspect.ts'
@@ -86,7 +86,7 @@ export const returnedNodes = memoize((facts: RunFacts): WatchedNode[] =>
   watchedIn(facts.lock, facts.observed.cluster).filter(({ name }) => {
     const member = facts.byName.get(name)
     if (member === undefined || facts.entries.has(name) || isSuspect(member)) return false
-    const isInherited = facts.lock.watched === undefined && !isRestart(facts) && !differs(facts, member)
+    const isInherited = facts.lock.watched === undefined && !facts.profile.recordsRestarts && !differs(facts, member)
     return (
       facts.lock.changed?.includes(name) ||
       changedNodes(facts).has(name) ||

@@ -14,7 +14,6 @@ import type { DaemonSet } from '../../../placement/model.ts'
 import { isRolledBack, isUndoing } from '../../limits/repair.ts'
 import { isWork } from '../../limits/work.ts'
 import type { ClusterNode } from '../../model.ts'
-import { runsCommands } from '../../state/command.ts'
 import { notInService } from '../../state/ledger.ts'
 import { isAutomatic } from '../../state/operation.ts'
 import { howToAccept, isAcceptedByAnnotation } from '../../state/overrides.ts'
@@ -153,7 +152,7 @@ export const isDamaged = (facts: RunFacts, { name }: ClusterNode): boolean =>
 function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefined {
   const remaining = damage.flatMap((one) => describeDamage(facts, one) ?? [])
   if (remaining.length === 0) return undefined
-  const accept = runsCommands(facts) ? 'go on with --accept-damage' : howToAccept(damage)
+  const accept = facts.profile.driver === 'CommandLine' ? 'go on with --accept-damage' : howToAccept(damage)
   const message = `since an earlier operation, ${someOf(remaining)}: repair it, or ${accept}`
   return { reason: NodeReason.DamageRemains, message }
 }

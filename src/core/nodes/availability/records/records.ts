@@ -23,11 +23,9 @@ import { sameStatus } from '../../../status-equality.ts'
 import { isDead } from '../../limits/repair.ts'
 import type { ClusterNode } from '../../model.ts'
 import { setLock } from '../../state/held-cluster.ts'
-import { isRetirement } from '../../state/retirement.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS, type Step } from '../../state/step.ts'
 import { bounded, merged, withLatest } from '../../state/stored-lists.ts'
-import { isReplace } from '../../state/strategy.ts'
 import { openBudgetsWith } from '../closed-budgets.ts'
 import { daemonsWith } from '../daemons.ts'
 import { controllerRecords, newVictims } from '../evicted-pods.ts'
@@ -261,7 +259,7 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
  * rolling update once it has begun.
  */
 const awaitsTrial = (facts: RunFacts): boolean =>
-  isRetirement(facts) && (dueTrialProblem(facts) !== undefined || keptForProof(facts).length > 0)
+  facts.profile.leavesNoPod && (dueTrialProblem(facts) !== undefined || keptForProof(facts).length > 0)
 
 function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
   const waits = (evicts || batch.awaitsSuccessors) && awaitsSuccessors(facts)
@@ -308,7 +306,7 @@ export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): O
     workloads: workloads?.slice(-MAX_RECORDED),
     openBudgets: bounded(openBudgetsWith(facts, members)),
     watched: watchedWith(facts, members),
-    daemons: isReplace(facts.observed) ? undefined : daemonsWith(facts, members),
+    daemons: daemonsWith(facts, members),
     repairs: members.length > 0 && members.every((member) => isDead(facts, member)) ? (repairs ?? 0) + 1 : repairs,
   })
 }
