@@ -4,6 +4,7 @@
  */
 import type { Static } from '@sinclair/typebox'
 import { count, flag, keyedList, list, longCount, name, object, optional, timestamp } from '../field.ts'
+import { NeededLabelsSchema } from './replacement-status.ts'
 
 /** Maximum length of `status.operation.evicted` and `status.operation.workloads`. */
 export const MAX_EVICTED = 4_000
@@ -19,6 +20,9 @@ export const uids = (description: string) => list(description, uid, LIMIT)
 
 /** The maximum length of each list of Services that is stored for one workload. */
 export const MAX_SERVICES = 8
+
+/** The maximum number of pods of one workload that are stored as having failed repeatedly. */
+export const MAX_FLAPPING = 32
 
 const revision = (description: string) => name(description, { maxLength: 317 })
 
@@ -66,6 +70,11 @@ const WorkloadSchema = object('One workload.', {
   ),
   sick: optional(
     flag("Whether a pod was already failing before Kobe evicted it. Kobe does not wait for that pod's replacement."),
+  ),
+  flappingPods: optional(
+    list('Some of the pods that failed repeatedly. While one is Ready, it does not stand in for an evicted pod.', uid, {
+      maxItems: MAX_FLAPPING,
+    }),
   ),
   flapping: optional(count("How many of the workload's pods failed repeatedly before the first eviction.")),
   ...IDENTITY,
@@ -189,10 +198,20 @@ export const AVAILABILITY_FIELDS = {
     ),
   ),
   openBudgets: optional(OpenBudgetsSchema),
+  neededLabels: optional(NeededLabelsSchema),
+  unstoppedDaemons: optional(
+    keyedList(
+      'DaemonSet pods whose eviction was refused before their machine was ended.',
+      object('One pod.', { uid, name: name('Its namespace and name, and the refusal.', { maxLength: 512 }) }),
+      ['uid'],
+      LIMIT,
+    ),
+  ),
 }
 
 /** The fields of a ManagedCluster's `status` that one operation leaves for the next to start from. */
 export const INHERITED_FIELDS = {
+  neededLabels: optional(NeededLabelsSchema),
   openBudgets: optional(OpenBudgetsSchema),
 }
 

@@ -1,7 +1,7 @@
 /** Defines `status.operation.batch` of a ManagedCluster, which records the nodes that are being changed together. */
 
 import type { Static } from '@sinclair/typebox'
-import { choice, count, flag, keyedList, name, object, optional, text, timestamp } from '../field.ts'
+import { choice, count, flag, keyedList, list, name, object, optional, text, timestamp } from '../field.ts'
 import { BATCH_FIELDS, StartedFirstSchema } from './availability-status.ts'
 import { NodeSettingsSchema } from './node-group.ts'
 
@@ -10,6 +10,9 @@ export const MAX_BATCH = 250
 
 /** The maximum number of pods that are listed for a node that somebody uncordoned during its restart or upgrade. */
 export const MAX_EXPOSED_PODS = 5
+
+/** The maximum number of DaemonSet pods that Kobe stops on one node. */
+export const MAX_STOPPED_DAEMONS = 64
 
 export const FAILURE = {
   reason: name('Stable reason code.', { maxLength: 64 }),
@@ -25,6 +28,12 @@ const BatchNodeSchema = object('One node of the batch.', {
   before: optional(NodeSettingsSchema),
   stopRequestedAt: optional(timestamp('When Kobe decided to stop or restart the machine.')),
   terminateRequestedAt: optional(timestamp('When Kobe decided to remove the machine.')),
+  stoppingDaemons: optional(
+    object('The DaemonSet pods that Kobe evicts before the machine is ended, so that they can stop in order.', {
+      pods: list('The pods.', name('UID of a pod.', { maxLength: 64 }), { maxItems: MAX_STOPPED_DAEMONS }),
+      until: timestamp('When Kobe stops waiting for them.'),
+    }),
+  ),
   withdrawn: optional(flag("Whether Kobe has put off this node's change and returns the node to service for now.")),
   surplus: optional(
     flag('Whether this is a replacement node that Kobe removes again, because it failed or is not needed.'),

@@ -176,6 +176,13 @@ export const Annotation = {
    */
   waitForReady: `${GROUP}/wait-for-ready`,
   /**
+   * Says whether a DaemonSet's pod is evicted before its machine is ended, so that it can stop in order. The default is
+   * `true`, except for pods with a system-critical priority.
+   */
+  evictDaemon: `${GROUP}/evict-before-termination`,
+  /** The value `cloudstack` marks a NodeOperation that was requested through the CloudStack API. */
+  requestedThrough: `${GROUP}/requested-through`,
+  /**
    * If this annotation is `true` on a Deployment, a drain restarts the Deployment instead of evicting its pod, so that
    * the new pod is Ready before the old one stops.
    */

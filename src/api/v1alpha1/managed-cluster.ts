@@ -132,7 +132,7 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
   force: defaulted(flag('Whether pods without a controller may be evicted.'), false),
   waitCompleted: optional(
     object(
-      'If set, Kobe postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. When Kobe replaces nodes, it waits for long jobs even without this field.',
+      'Every operation postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. Without this field, only the label counts, and the default timeout applies.',
       {
         matchLabels: optional(stringMap('Pods with all of these labels are long jobs too.')),
         timeout: defaulted(
@@ -175,7 +175,7 @@ const PaceSchema = object('Pacing between batches.', {
   ),
   soakTime: optional(
     text(
-      "Kobe tests an updated node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods. Default: a tenth of a batch's duration, up to 30s, or 1m if a health check has the role `Service`.",
+      "Kobe tests an updated, new or remaining node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods or ends a machine. Default: 1m if a health check has the role `Service`; otherwise 30s if nodes are replaced or removed, and a tenth of a batch's duration, up to 30s, if they return.",
       DURATION_OR_ZERO,
     ),
   ),

@@ -193,7 +193,7 @@ export const NodeReason = {
   NodeSuspect: 'NodeSuspect',
   /** Under `kobe node retire --replace`, a retired node has no working replacement yet, so the next node is not drained. */
   NoReplacement: 'NoReplacement',
-  /** A node that `kobe node retire` has drained has pods again. */
+  /** A node that `kobe node retire` has drained has pods again, or an unreachable node has pods that may still run. */
   NodeNotEmpty: 'NodeNotEmpty',
   /** The provider has no capacity for a replacement. */
   InsufficientCapacity: 'InsufficientCapacity',

@@ -54,7 +54,9 @@ const WatchedNodeSchema = object('One node.', {
 
 /** The fields of a ManagedCluster's `status.operation` that track whether pods work on the nodes that were changed. */
 export const PROOF_FIELDS = {
-  changed: optional(list('The nodes that this operation most recently restarted or upgraded.', nodeName, LIMIT)),
+  changed: optional(
+    list('The nodes that this operation most recently restarted, upgraded or launched.', nodeName, LIMIT),
+  ),
   soakingPod: optional(
     name('UID of the pod with which Kobe tests that an updated node can run pods.', {
       maxLength: 64,
@@ -70,7 +72,7 @@ export const PROOF_FIELDS = {
   ),
   watched: optional(
     keyedList(
-      'Recently restarted or upgraded nodes, which Kobe watches for signs that the change broke them.',
+      'Recently restarted, upgraded or launched nodes, which Kobe watches for signs that the change broke them.',
       WatchedNodeSchema,
       ['name'],
       { maxItems: MAX_EVICTED },

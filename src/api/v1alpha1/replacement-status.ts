@@ -38,5 +38,16 @@ export const SurgeSchema = object('A scaling group that launches replacements.',
   ),
 })
 
+export const NeededLabelsSchema = list(
+  'Labels that pods select and that replaced nodes had. If the new nodes lack one, Kobe expects later ones to lack it too.',
+  object('One label.', {
+    label: name('The label, as `key=value`.', { maxLength: 381 }),
+    group: name('The node group.'),
+    node: name('UID of a Node that had the label when Kobe began to replace it.', { maxLength: 64 }),
+    since: timestamp('Nodes that have joined since this time count as new.'),
+  }),
+  { maxItems: 500 },
+)
+
 export type Replacement = Static<typeof ReplacementSchema>
 export type Surge = Static<typeof SurgeSchema>

@@ -93,6 +93,7 @@ export interface OptionValues {
   readonly inCluster?: boolean
   readonly install?: string
   readonly installCrds?: boolean
+  readonly jobTimeout?: string
   readonly keep?: boolean
   readonly keepExpired?: string
   readonly keepOnFailure?: string

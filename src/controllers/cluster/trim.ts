@@ -13,6 +13,7 @@ import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { DISRUPTION_ANNOTATIONS, saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
+import { DAEMON_EVICTION_ANNOTATIONS } from '../../core/nodes/run/stop-daemons.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import { INLINE_DISKS } from '../../core/placement/model.ts'
 import { SELECTED_NODE } from '../../core/placement/only-copies.ts'
@@ -50,7 +51,12 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     creationTimestamp: true,
     deletionTimestamp: true,
     labels: true,
-    annotations: each(['kubernetes.io/config.mirror', Annotation.waitForReady, ...DISRUPTION_ANNOTATIONS]),
+    annotations: each([
+      'kubernetes.io/config.mirror',
+      Annotation.waitForReady,
+      ...DISRUPTION_ANNOTATIONS,
+      ...DAEMON_EVICTION_ANNOTATIONS,
+    ]),
     ownerReferences: true,
   },
   spec: {

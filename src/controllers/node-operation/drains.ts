@@ -36,6 +36,9 @@ interface NodeDrain extends Pick<DrainObserved, 'startedAt' | 'operationDeadline
   readonly progressAt: number
 }
 
+/** The answers that a retry within seconds would not change. */
+const REFUSALS: ReadonlySet<EvictionAnswer['answer']> = new Set(['Budget', 'Forbidden', 'Denied'])
+
 interface DrainContext extends NodesObserved {
   readonly session: ClusterSession
 }
@@ -47,6 +50,7 @@ export class Drains {
   readonly #plans = new Map<string, DrainPlan>()
   /** The monotonic time at which the eviction of a pod outside the batch may be tried again, by pod UID. */
   readonly #retries = new Map<string, number>()
+  readonly #refused = new Map<string, string>()
   #volumes = new AttachedVolumes()
   #volumesReadAt = 0
 
@@ -72,7 +76,14 @@ export class Drains {
     this.#retries.set(pod.uid, clock.monotonic() + drainPolicyOf(context).retryIntervalMs)
     const { answer, message } = await endPod(session.client, { kind: 'Evict', pod })
     meter.evicted(cluster.metadata.name, answer)
-    log.info({ Pod: `${pod.namespace}/${pod.name}`, answer, message }, 'asked to evict a pod from a suspect node')
+    const name = `${pod.namespace}/${pod.name}`
+    if (REFUSALS.has(answer)) this.#refused.set(pod.uid, `${name} (${message || answer})`)
+    log.info({ Pod: name, answer, message }, 'asked to evict a pod outside of a drain')
+  }
+
+  /** Returns the pods for which `evict` got a refusal, by UID. */
+  refusedEvictions(): ReadonlyMap<string, string> {
+    return new Map(this.#refused)
   }
 
   /**

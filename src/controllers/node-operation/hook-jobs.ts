@@ -2,10 +2,12 @@
  * Creates and observes the Jobs that run `spec.hooks` for one operation. They are listed on each reconcile, but only
  * for a cluster that has hooks. A refused creation is remembered only in memory, so a new leader tries it once more.
  */
+
 import { JOBS, type Job } from '../../api/builtin/batch.ts'
 import { jobProgress } from '../../core/node-jobs/job-progress.ts'
 import { NODE_ANNOTATION, podsOf } from '../../core/node-jobs/node-pod.ts'
-import type { HookFacts, HookJob, NodesObserved } from '../../core/nodes/model.ts'
+import type { HookFacts, HookJob } from '../../core/nodes/hook-facts.ts'
+import type { NodesObserved } from '../../core/nodes/model.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { BATCHES_LABEL, HOOK_COMPONENT, hookNamespaces, OPERATION_LABEL } from '../../core/nodes/state/hooks.ts'

@@ -119,6 +119,7 @@ export async function observeOperation(
       ...fleetFacts(cluster, deps.caches.clusters.list(), triggers),
       freezes,
       refusedWrites: refusals.list(),
+      refusedEvictions: drains.refusedEvictions(),
     },
   }
 }

@@ -77,7 +77,7 @@ export function needsNewPlace(pod: TrimmedPod): boolean {
 
 /** Whether the pod would be lost with its node. Unlike `needsNewPlace`, this includes long jobs and pods without a controller. */
 export const occupiesNode = (pod: TrimmedPod): boolean =>
-  !belongsToNode(pod) && !isFinished(pod) && !isDeleting(pod) && !labelled(pod, 'skip')
+  !belongsToNode(pod) && !isFinished(pod) && !isDeleting(pod) && !hasDrainLabel(pod, 'skip')
 
 /** Adjusts a verdict for a machine that is powered off. Nothing runs there, so no pod blocks the drain or is waited for. */
 function whenOff(verdict: PodVerdict, { node }: FilterContext): PodVerdict {
@@ -92,7 +92,7 @@ function mirror(pod: TrimmedPod): PodVerdict | undefined {
 
 function daemon(pod: TrimmedPod, { daemonSets, policy }: FilterContext): PodVerdict | undefined {
   const owner = controllerOf(pod)
-  if (owner?.kind !== 'DaemonSet' || isFinished(pod) || labelled(pod, 'skip')) return undefined
+  if (owner?.kind !== 'DaemonSet' || isFinished(pod) || hasDrainLabel(pod, 'skip')) return undefined
   // DaemonSets of other API groups, such as OpenKruise's, are not in `daemonSets`. The garbage collector removes their orphans.
   if (!owner.apiVersion.startsWith('apps/')) return { kind: 'skip', why: 'DaemonSet' }
   // The DaemonSets could not be read. Assuming that this one is gone would evict a running daemon pod again and again.
@@ -109,12 +109,12 @@ function terminating(pod: TrimmedPod, { node, now }: FilterContext): PodVerdict 
   return { kind: 'wait', cause: 'Terminating' }
 }
 
-function labelled(pod: TrimmedPod, value: string): boolean {
+export function hasDrainLabel(pod: TrimmedPod, value: string): boolean {
   return DRAIN_LABELS.some((label) => pod.metadata.labels?.[label] === value)
 }
 
 function labelledSkip(pod: TrimmedPod): PodVerdict | undefined {
-  return labelled(pod, 'skip') ? { kind: 'skip', why: 'Label' } : undefined
+  return hasDrainLabel(pod, 'skip') ? { kind: 'skip', why: 'Label' } : undefined
 }
 
 function finished(pod: TrimmedPod): PodVerdict | undefined {
@@ -129,8 +129,8 @@ function returned(pod: TrimmedPod, context: FilterContext): PodVerdict | undefin
 
 export function isLongJob(pod: TrimmedPod, labels: DrainPolicy['longJobLabels'] = {}): boolean {
   const isMatched =
-    labelled(pod, 'wait-completed') || (Object.keys(labels).length > 0 && labelsMatch(labels, pod.metadata.labels))
-  return isMatched && !isFinished(pod) && !isDeleting(pod) && !labelled(pod, 'skip')
+    hasDrainLabel(pod, 'wait-completed') || (Object.keys(labels).length > 0 && labelsMatch(labels, pod.metadata.labels))
+  return isMatched && !isFinished(pod) && !isDeleting(pod) && !hasDrainLabel(pod, 'skip')
 }
 
 function labelledWait(pod: TrimmedPod, { policy, now }: FilterContext): PodVerdict | undefined {

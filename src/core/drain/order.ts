@@ -18,7 +18,7 @@ import { budgetsOf } from './budgets.ts'
 import { isPermanent } from './memory.ts'
 import type { DrainObserved } from './model.ts'
 import { claimsOf, isCritical, podName } from './pod.ts'
-import { hasReturned, workloadOf } from './returning-pods.ts'
+import { workloadOf } from './returning-pods.ts'
 
 export interface Pending {
   /** The pods to evict. */
@@ -73,13 +73,9 @@ export function dueNow(observed: DrainObserved, pending: Pending, now: number): 
   return [...plain, ...(volumeUnderWay(observed, pending) ? [] : withVolumes.slice(0, 1))]
 }
 
-/**
- * Returns true if the pod must not be evicted yet, because it waits for a replacement pod. It stops waiting once a
- * replacement from the same workload has come back to this node.
- */
-export const isKept = ({ successorWait, pods, history }: DrainObserved, pod: TrimmedPod): boolean =>
-  successorWait?.kept.has(pod.metadata.uid) === true &&
-  !pods.some((other) => workloadOf(other) === workloadOf(pod) && hasReturned(other, history))
+/** Returns true if the pod must not be evicted yet, because it waits for a replacement pod. */
+export const isKept = ({ successorWait }: DrainObserved, pod: TrimmedPod): boolean =>
+  successorWait?.kept.has(pod.metadata.uid) === true
 
 /** Returns the pods to evict before all others: those whose eviction is expected to be refused, and those that must leave before them. */
 function urgentPods(observed: DrainObserved, pods: readonly TrimmedPod[]): readonly TrimmedPod[] {

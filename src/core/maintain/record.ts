@@ -46,6 +46,7 @@ export interface RunOptions {
   /** Whether the user set `nodeTimeout` explicitly, instead of leaving the default. */
   readonly hasNodeTimeout?: boolean
   readonly drainTimeout?: string
+  readonly jobTimeout?: string
   readonly loadBalancerDelay?: string
   readonly force?: boolean
   readonly allowUnreadyWorkers?: boolean
@@ -90,7 +91,7 @@ export interface RetiredNode {
   readonly id: number
   /** Set if the node was only drained, because the run had no command. */
   readonly isEmptied?: true
-  /** With `--replace`, the length of `RunRecord.seen` when the command started. Entries from this index on are possible replacements. */
+  /** With `--replace`, the index of `RunRecord.seen` from which on the entries are possible replacements of this node. */
   readonly seen?: number
   /** With `--replace`: the taints that the node had, and that its replacement may have too. */
   readonly taints?: readonly string[]
@@ -110,8 +111,10 @@ export interface RunRecord {
    * taken at the first command after the run starts or resumes, and reveal nodes that reboot outside their turn.
    */
   readonly boots?: readonly number[] | undefined
-  /** With `--replace`, a digest of the UID of each Node that has existed since the first command, in the order of appearance. */
+  /** With `--replace`, a digest of the UID of each Node that has existed during the run, in the order of appearance. */
   readonly seen?: readonly number[]
+  /** How many entries of `seen` were there when the run began. Later ones are possible replacements. */
+  readonly seenAtStart?: number
   /** The distinct combinations of versions that nodes ran before their command. Each is stored once, because most nodes share one. */
   readonly systems?: readonly System[]
   /**

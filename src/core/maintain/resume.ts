@@ -1,6 +1,7 @@
 /** Prepares the stored record of a run so that the run can continue, on the same machine or on another. */
 
 import type { Node } from '../../api/builtin/node.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { Batch, BatchNode, ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
@@ -17,7 +18,7 @@ import {
   type RunRecord,
   unfinishedCommands,
 } from './record.ts'
-import { withRetirementEnd } from './retirement-stage.ts'
+import { assumedEmpty, unreachableChosenNodes, withRetirementEnd } from './retirement-stage.ts'
 import { NODE_GROUPS } from './run-objects.ts'
 
 export interface Resumption {
@@ -74,7 +75,16 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
   const commands = [...record.commands]
     .filter(([name, stored]) => !isDueAgain(name, stored))
     .map(([name, stored]) => [name, resumed(name, stored)] as const)
-  return { ...record, options, commands: new Map(commands), boots: undefined, earlierGaps: earlierGaps(record) }
+  const switchedOff = unreachableChosenNodes({ ...record, options }, nodes)
+    .filter(({ metadata }) => asked.assumeDone.includes(metadata.name))
+    .map((node) => [node.metadata.name, assumedEmpty(node, now)] as const)
+  return {
+    ...record,
+    options,
+    commands: new Map([...commands, ...switchedOff]),
+    boots: undefined,
+    earlierGaps: earlierGaps(record),
+  }
 }
 
 /**
@@ -82,7 +92,8 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
  * now has a command, or the node was uncordoned and may have pods again.
  */
 const needsAnotherTurn = (stored: CommandRecord, node: Node | undefined, { retirement }: RunOptions): boolean =>
-  !isFinished(stored) || (node !== undefined && (retirement?.hasCommand === true || !node.spec?.unschedulable))
+  !isFinished(stored) ||
+  (node !== undefined && (retirement?.hasCommand === true || (!node.spec?.unschedulable && hasReadyCondition(node))))
 
 const hasFailed = (command: CommandRecord): boolean => !mayStillRun(command) && !hasSucceeded(command)
 

@@ -8,14 +8,17 @@
 
 import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { fnv1a32 } from '../../base/fnv.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { barrierIdsOf } from '../nodes/availability/proof/watched-nodes.ts'
-import { allowedTaintKeys } from '../nodes/state/overrides.ts'
+import type { NewNode } from '../nodes/state/in-service.ts'
+import { barrierId, barrierIdsOf, whyNotInService } from '../nodes/state/in-service.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
+import { CORDON_TAINT } from '../placement/taints.ts'
 import { type Circumstances, hasSucceeded, type Stage, stageOf } from './command-stage.ts'
-import { isChosen } from './node-changes.ts'
+import { currentBootId, isChosen } from './node-changes.ts'
 import { type CommandRecord, isFinished, type RetiredNode, type RunRecord, withCommand } from './record.ts'
 import { isRetired } from './retired-nodes.ts'
 
@@ -69,7 +72,7 @@ function stayingStage(record: RunRecord, node: Node, startedAt: number): Stage {
   const stage = { state: 'Running', command: { stage: 'NotChosen' } } as const
   if (isRetired(node) || (isJoining(node) && !isControlNode(node))) return { ...stage, unmanaged: true }
   if (!record.options.retirement?.replaces) return { ...stage, command: { ...stage.command, trialSince: startedAt } }
-  const [seenAtFirst] = seenAtCommands(record.commands)
+  const seenAtFirst = record.seenAtStart ?? seenAtCommands(record.commands)[0]
   const isNew = seenAtFirst !== undefined && isNewSince(record, seenAtFirst, node)
   return isNew ? { ...stage, command: { ...stage.command, trialSince: 0 } } : stage
 }
@@ -87,31 +90,40 @@ export function retiredStageOf(record: RunRecord, { retirement }: CommandRecord,
 
 const isUnreplaced = ({ seen, replacedBy }: RetiredNode): boolean => seen !== undefined && replacedBy === undefined
 
-/** Returns the workers that have joined since the retired node's command started, and that do not replace another node yet. */
+/** Returns the workers that have joined since the run began, and that do not replace another node yet. */
 function candidatesFor(record: RunRecord, { seen = 0 }: RetiredNode, nodes: readonly Node[]): Node[] {
   const taken = new Set([...record.commands.values()].map(({ retirement }) => retirement?.replacedBy))
   return nodes.filter((node) => isNewSince(record, seen, node) && !taken.has(idOf(node)))
 }
 
-const barriersOf = ({ spec, status }: Node): string[] =>
-  barrierIdsOf({ taints: spec?.taints ?? [], conditions: status?.conditions ?? [] })
+const stateOfNew = (node: Node): NewNode => ({
+  ready: hasReadyCondition(node),
+  isCordoned: node.spec?.unschedulable === true,
+  taints: node.spec?.taints ?? [],
+  conditions: node.status?.conditions ?? [],
+})
 
-function whyNotInService({ options }: RunRecord, { taints = [] }: RetiredNode, node: Node): string | undefined {
-  if (!hasReadyCondition(node)) return 'is not Ready'
-  if (node.spec?.unschedulable) return 'is cordoned'
-  const allowed = allowedTaintKeys(options.overrides ?? {})
-  const taint = barriersOf(node).find((id) => !taints.includes(id) && !allowed.some((key) => id.startsWith(`${key}:`)))
-  return taint && `has the taint ${taint}`
+/** Returns the taints that the node's replacement may have too, which include a cordon that somebody else has set. */
+function expectedTaints(node: Node): string[] {
+  const isForeign = node.spec?.unschedulable && node.metadata.annotations?.[Annotation.maintenanceCordon] === undefined
+  return [
+    ...(hasReadyCondition(node) ? barrierIdsOf(stateOfNew(node)) : []),
+    ...(isForeign ? [barrierId(CORDON_TAINT)] : []),
+  ]
 }
+
+const whyNoReplacement = ({ options }: RunRecord, { taints = [] }: RetiredNode, node: Node): string | undefined =>
+  whyNotInService(stateOfNew(node), taints, options.overrides)
 
 function whyUnreplaced(record: RunRecord, retired: RetiredNode, nodes: readonly Node[]): string {
   const [node] = candidatesFor(record, retired, nodes)
   if (node === undefined) return 'no new worker has joined'
-  return `the new node ${node.metadata.name} ${whyNotInService(record, retired, node) ?? 'has just become Ready'}`
+  return `the new node ${node.metadata.name} ${whyNoReplacement(record, retired, node) ?? 'has just become Ready'}`
 }
 
 function withSeenNodes(record: RunRecord, nodes: readonly Node[]): RunRecord {
-  const { seen = [] } = record
+  const { seen } = record
+  if (seen === undefined) return { ...record, seen: nodes.map(idOf), seenAtStart: nodes.length }
   const unseen = nodes.map(idOf).filter((id) => !arrivals(seen).has(id))
   return unseen.length === 0 ? record : { ...record, seen: [...seen, ...unseen] }
 }
@@ -125,7 +137,7 @@ export function withStartedRetirement(before: RunRecord, node: Node, nodes: read
   const retirement = omitUndefined<RetiredNode>({
     id: idOf(node),
     isEmptied: kind.hasCommand ? undefined : true,
-    ...(kind.replaces && { seen: record.seen?.length, taints: hasReadyCondition(node) ? barriersOf(node) : [] }),
+    ...(kind.replaces && { seen: record.seenAtStart ?? record.seen?.length, taints: expectedTaints(node) }),
   })
   return withCommand(record, node.metadata.name, { ...command, retirement })
 }
@@ -139,14 +151,31 @@ export const withRetirementEnd = (command: CommandRecord): CommandRecord =>
  * one is in service.
  */
 export function withReplacements(before: RunRecord, nodes: readonly Node[]): RunRecord {
-  if (before.seen === undefined) return before
+  if (!before.options.retirement?.replaces) return before
   let record = withSeenNodes(before, nodes)
   for (const [name, command] of before.commands) {
     const { retirement } = command
     if (!isFinished(command) || retirement === undefined || !isUnreplaced(retirement)) continue
-    const successor = candidatesFor(record, retirement, nodes).find((one) => !whyNotInService(before, retirement, one))
+    const successor = candidatesFor(record, retirement, nodes).find((one) => !whyNoReplacement(before, retirement, one))
     if (successor !== undefined)
       record = withCommand(record, name, { ...command, retirement: { ...retirement, replacedBy: idOf(successor) } })
   }
   return record
+}
+
+/** Returns the chosen nodes that are down and not retired yet, in a run that has no command to end their machines. */
+export const unreachableChosenNodes = (record: RunRecord, nodes: readonly Node[]): Node[] =>
+  nodes.filter(
+    (node) =>
+      record.options.retirement?.hasCommand === false &&
+      isChosen(record, node.metadata.name) &&
+      !record.commands.has(node.metadata.name) &&
+      !hasReadyCondition(node),
+  )
+
+/** Returns the entry of an unreachable node that counts as empty, because the user has switched its machine off. */
+export function assumedEmpty(node: Node, now: number): CommandRecord {
+  const at = formatTimestamp(now)
+  const retirement = { id: idOf(node), isEmptied: true } as const
+  return withRetirementEnd({ startedAt: at, endedAt: at, bootId: currentBootId(node), outcome: 'Assumed', retirement })
 }

@@ -18,7 +18,15 @@ export const NODE_GROUPS = [
 ] as const
 
 export function renderCluster(options: RunOptions, healthChecks: NodeHealthCheck[] = []): Draft<ManagedCluster> {
-  const { nodeTimeout, drainTimeout: timeout, loadBalancerDelay, force, allowUnreadyWorkers, soak } = options
+  const {
+    nodeTimeout,
+    drainTimeout: timeout,
+    loadBalancerDelay,
+    force,
+    allowUnreadyWorkers,
+    soak,
+    jobTimeout,
+  } = options
   return withManagedClusterDefaults({
     metadata: MAINTAINED_CLUSTER,
     spec: {
@@ -27,7 +35,12 @@ export function renderCluster(options: RunOptions, healthChecks: NodeHealthCheck
       nodeGroups: [...NODE_GROUPS],
       nodeTimeout,
       healthChecks,
-      drain: omitUndefined<Partial<ManagedClusterSpec['drain']>>({ timeout, loadBalancerDelay, force }),
+      drain: omitUndefined<Partial<ManagedClusterSpec['drain']>>({
+        timeout,
+        loadBalancerDelay,
+        force,
+        waitCompleted: jobTimeout === undefined ? undefined : { timeout: jobTimeout },
+      }),
       pace: { canary: 'One', ...(soak !== undefined && { soakTime: soak }) },
       ...(allowUnreadyWorkers && { repair: { unreadyWorkers: 'CountInGroup' } }),
     },

@@ -12,8 +12,8 @@ import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluste
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
 import type { BlockCause, DrainPlan } from '../drain/model.ts'
-import type { JobProgress } from '../node-jobs/job-progress.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
+import type { HookFacts } from './hook-facts.ts'
 import type {
   Capabilities,
   CommandFacts,
@@ -284,28 +284,6 @@ export interface ObstacleFacts {
   readonly obstaclesError?: string
 }
 
-export interface HookJob extends JobProgress {
-  /** The name of the node that the Job is for. */
-  readonly node: string
-  /** The time at which the Job times out, in epoch milliseconds. */
-  readonly timesOutAt?: number
-  /** The Job's metadata. It is absent if the API server refused to create the Job. */
-  readonly metadata?: {
-    readonly name: string
-    readonly namespace?: string
-    readonly uid: string
-    readonly annotations?: Readonly<Record<string, string>>
-  }
-}
-
-/** The observed Jobs of an operation's hooks. Both fields are absent while the Jobs cannot be read for a temporary reason. */
-export interface HookFacts {
-  /** The operation's Jobs in this batch and the previous one, such as those of hooks and image pulls, by the name of the Job. */
-  readonly hookJobs?: ReadonlyMap<string, HookJob>
-  /** The reason why the Jobs cannot be read, if that failure is permanent or has lasted too long. */
-  readonly hookJobsError?: string
-}
-
 export interface NodesObserved extends ClusterFacts, ObstacleFacts, HookFacts {
   readonly cluster: ManagedCluster
   readonly operation: NodeOperation
@@ -319,6 +297,8 @@ export interface NodesObserved extends ClusterFacts, ObstacleFacts, HookFacts {
   readonly preempted?: readonly TrimmedPod[] | undefined
   /** The latest reading of each node's Lease, by node name. A node without an entry is judged by its Ready condition alone. */
   readonly leases?: ReadonlyMap<string, LeaseReading> | undefined
+  /** The pods outside of a drain whose eviction was refused, by UID, each with its name and the refusal. */
+  readonly refusedEvictions?: ReadonlyMap<string, string> | undefined
   readonly refusedWrites?: readonly RefusedWrite[] | undefined
   readonly earlierWaves?: readonly FleetPeer[]
   /** The other clusters of this cluster's fleet. */

@@ -2,6 +2,7 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY, shortageOf } from './filters.ts'
 import { INLINE_DISKS, type Judgement } from './model.ts'
@@ -51,13 +52,37 @@ export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): 
   const found = search.preferred.find((host) => check(host) === undefined) ?? scan(snapshot, check, search)
   const unknown = whyUnknown(pod, snapshot)
   if (typeof found === 'string') {
-    const reason = unknown ?? (snapshot.hosts.some((host) => fitsByPreemption(pod, host, check)) ? PREEMPTS : undefined)
-    return { judgement: { verdict: reason === undefined ? 'DoesNotFit' : 'Unknown', reason: reason ?? found } }
+    if (unknown !== undefined) return { judgement: judgeUnknown(snapshot, pod, search, unknown) }
+    const preempts = snapshot.hosts.some((host) => fitsByPreemption(pod, host, check))
+    return { judgement: preempts ? { verdict: 'Unknown', reason: PREEMPTS } : { verdict: 'DoesNotFit', reason: found } }
   }
   const reason = unknown ?? whyItMayNotFit(pod, snapshot)
   const judgement: Judgement =
     reason === undefined ? { verdict: 'Fits', to: found.node.metadata.name } : { verdict: 'Unknown', reason }
   return { judgement, host: found }
+}
+
+/**
+ * Returns a check of only the pod's selector, required node affinity, tolerations and volumes. Every scheduler has to
+ * respect those, whatever else runs on the node.
+ */
+export function constraintCheck(snapshot: Snapshot, pod: TrimmedPod): NodeCheck {
+  const { nodeSelector, tolerations, volumes, affinity } = pod.spec ?? {}
+  const spec = omitUndefined<NonNullable<TrimmedPod['spec']>>({
+    nodeSelector,
+    tolerations,
+    volumes,
+    affinity: affinity?.nodeAffinity && { nodeAffinity: affinity.nodeAffinity },
+  })
+  const check = checkFor({ metadata: { ...pod.metadata, labels: {} }, spec }, snapshot)
+  return (host) => check({ ...host, residents: [], free: undefined })
+}
+
+/** Judges a pod whose placement cannot be predicted. It is known not to fit only if `constraintCheck` rejects every open node. */
+function judgeUnknown(snapshot: Snapshot, pod: TrimmedPod, { closed, before }: Search, reason: string): Judgement {
+  const check = constraintCheck(snapshot, pod)
+  const found = scan(snapshot, (host) => closed.get(host.at) ?? check(host), { closed, before, preferred: [] })
+  return typeof found === 'string' ? { verdict: 'DoesNotFit', reason: found } : { verdict: 'Unknown', reason }
 }
 
 /** Returns the first node that passes the check, or a message that says why none does. */

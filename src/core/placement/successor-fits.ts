@@ -1,9 +1,7 @@
 /** Predicts on which nodes the replacement of one pod could run. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
-import { checkFor } from './filters.ts'
-import { checkIn } from './find-place.ts'
+import { checkIn, constraintCheck } from './find-place.ts'
 import { restartedNode, uncordonedNode } from './future-nodes.ts'
 import type { SchedulingFacts } from './model.ts'
 import { snapshotOf } from './snapshot.ts'
@@ -31,18 +29,11 @@ export function successorFits(facts: SchedulingFacts, pod: TrimmedPod, nodes: It
  */
 export function isPinnedToItsNode(facts: SchedulingFacts, pod: TrimmedPod): boolean {
   const snapshot = snapshotOf(facts)
-  const { nodeName, nodeSelector, tolerations, volumes, affinity } = pod.spec ?? {}
-  const spec = omitUndefined<NonNullable<TrimmedPod['spec']>>({
-    nodeSelector,
-    tolerations,
-    volumes,
-    affinity: affinity?.nodeAffinity && { nodeAffinity: affinity.nodeAffinity },
-  })
-  const check = checkFor({ metadata: { ...pod.metadata, labels: {} }, spec }, snapshot)
+  const check = constraintCheck(snapshot, pod)
   return snapshot.hosts.every(
     (host) =>
       !host.exists ||
-      host.node.metadata.name === nodeName ||
-      check({ ...host, node: restartedNode(host.node), residents: [], free: undefined }) !== undefined,
+      host.node.metadata.name === pod.spec?.nodeName ||
+      check({ ...host, node: restartedNode(host.node) }) !== undefined,
   )
 }

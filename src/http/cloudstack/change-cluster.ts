@@ -27,7 +27,9 @@ type OperationFields = Omit<CreateOperationBody, 'cluster'>
 async function startJob(call: Call, { metadata }: ManagedCluster, fields: OperationFields, parameter: string) {
   try {
     const asked = parseOperationRequest(call.principal, { ...fields, cluster: metadata.name }, undefined)
-    return { jobid: (await startAsCaller(call.services, call.request, asked)).metadata.uid }
+    return {
+      jobid: (await startAsCaller(call.services, call.request, { ...asked, through: 'cloudstack' })).metadata.uid,
+    }
   } catch (error) {
     throw blame(error, parameter)
   }

@@ -56,7 +56,7 @@ export async function createOperation(
 }
 
 async function requirePlan({ deps }: Stores, request: OperationRequest, cluster: ManagedCluster): Promise<void> {
-  const { principal: _who, cluster: _name, idempotency: _key, planDigest, type, ...asked } = request
+  const { principal: _who, cluster: _name, through: _api, idempotency: _key, planDigest, type, ...asked } = request
   if (planDigest !== undefined && (type === 'Rollout' || type === 'Upgrade' || type === 'Scale'))
     requireShownPlan(planDigest, await deps.insight.plan(cluster, { ...asked, type }), cluster)
 }
@@ -103,6 +103,7 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       labels: { [Label.managedBy]: OPERATOR_NAME },
       annotations: omitUndefined({
         [Annotation.requestedBy]: principal.identity,
+        [Annotation.requestedThrough]: request.through,
         [Annotation.idempotency]: markOf(idempotency),
       }),
     },

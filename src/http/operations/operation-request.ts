@@ -17,6 +17,8 @@ export interface OperationRequest
   extends Readonly<ScaleUpgradeFields & Pick<NodeOperationSpec, 'groups' | 'overrides'>> {
   readonly principal: Principal
   readonly cluster: string
+  /** The compatible API through which the request came, if it was not Kobe's own. */
+  readonly through?: 'cloudstack'
   readonly type: CreateOperationBody['type']
   /** The settings to store on the cluster once the operation has locked it. */
   readonly settings?: SettingsChanges

@@ -149,6 +149,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     type: COMMAND_PROVIDER,
     capabilities: () => ({
       commandLine: wayOfRun(store.record.options),
+      // The machines are derived from the Nodes, so a Node without one has only just joined, and is not missing from a list.
+      sharesCluster: true,
       reboot: true,
       restart: false,
       replace: false,

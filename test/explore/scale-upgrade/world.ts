@@ -1,7 +1,9 @@
 /** A cluster that is scaled or upgraded, as an immutable value, and what the planners observe of it. */
+
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
-import type { ClusterNode, DrainFacts, HookJob, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { HookJob } from '../../../src/core/nodes/hook-facts.ts'
+import type { ClusterNode, DrainFacts, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { MachineFailure } from '../../../src/core/nodes/provider-facts.ts'
 import { CAN_RESTART, observedNodes } from '../../support/fixtures/node-builders.ts'
 

@@ -8,7 +8,6 @@
 import { afterAll, expect, test } from 'vitest'
 import { HAZARDS, type HazardName } from '../../support/safeguards/hazards.ts'
 import type { Verdict } from '../../support/safeguards/judge.ts'
-import { OPEN_CELLS } from '../../support/safeguards/open-cells.ts'
 import { runCell } from '../../support/safeguards/run-cell.ts'
 import { WAYS, type WayName } from '../../support/safeguards/ways.ts'
 
@@ -31,7 +30,7 @@ for (const hazard of hazards)
       verdicts.set(hazard, (verdicts.get(hazard) ?? new Map()).set(way, verdict))
       const why = `${findings.join('; ') || 'Nothing went wrong'}. The operation ended as ${result}`
       trace?.(`${verdict}: ${why}`)
-      expect(verdict, why).toBe(OPEN_CELLS[hazard]?.[way] ?? 'safe')
+      expect(verdict, why).toBe('safe')
     })
 
 afterAll(() => {

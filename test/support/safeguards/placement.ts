@@ -67,12 +67,17 @@ export const PLACEMENT = {
   'a pod needs a label of one node': {
     apps: [deployment('app', 1, { pod: { nodeSelector: SSD } })],
     prepare: (cell) => cell.patchNode('worker-1', { metadata: { labels: SSD } }),
-    // The other node has to go first, and its replacement then shows that the label would be lost.
-    expects: (way) => ({
-      ...needsLabel(way),
-      ...(!keepsLabels(way) && { keeps: { app: 1 } }),
-      ...(way.fate === 'replacedBefore' && { foretells: [/example\.com\/disk/] }),
-    }),
+    begin(cell) {
+      cell.onEviction(() => {
+        if (!keepsLabels(cell.way) && !cell.wentDown.includes('worker-2')) cell.harm('the node of app did not go last')
+      })
+    },
+    // The other node never had the label, so its replacement predicts nothing. If the machine has to go before its own
+    // successor joins, Kobe can only warn, take that node last, and report the outage.
+    expects: (way) =>
+      way.fate === 'replacedBefore' && !keepsLabels(way)
+        ? { ends: 'stops', names: [/Down: Deployment default\/app/], foretells: [/label example\.com\/disk/] }
+        : { ...needsLabel(way), ...(!keepsLabels(way) && { keeps: { app: 1 } }) },
   },
   'another scheduler needs a label': {
     apps: [deployment('app', 1, { pod: { nodeSelector: SSD, schedulerName: 'other' } })],

@@ -734,7 +734,7 @@ spec:
                       type: boolean
                       default: false
                     waitCompleted:
-                      description: "If set, Kobe postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. When Kobe replaces nodes, it waits for long jobs even without this field."
+                      description: "Every operation postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. Without this field, only the label counts, and the default timeout applies."
                       type: object
                       properties:
                         matchLabels:
@@ -1188,7 +1188,7 @@ spec:
                       type: integer
                       default: 1
                     soakTime:
-                      description: "Kobe tests an updated node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods. Default: a tenth of a batch's duration, up to 30s, or 1m if a health check has the role `Service`."
+                      description: "Kobe tests an updated, new or remaining node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods or ends a machine. Default: 1m if a health check has the role `Service`; otherwise 30s if nodes are replaced or removed, and a tenth of a batch's duration, up to 30s, if they return."
                       pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
                       maxLength: 15
                       type: string
@@ -1959,6 +1959,27 @@ spec:
                                 description: When Kobe decided to remove the machine.
                                 format: date-time
                                 type: string
+                              stoppingDaemons:
+                                description: The DaemonSet pods that Kobe evicts before the machine is ended, so that they can stop in order.
+                                type: object
+                                properties:
+                                  pods:
+                                    description: The pods.
+                                    x-kubernetes-list-type: atomic
+                                    maxItems: 64
+                                    type: array
+                                    items:
+                                      description: UID of a pod.
+                                      minLength: 1
+                                      maxLength: 64
+                                      type: string
+                                  until:
+                                    description: When Kobe stops waiting for them.
+                                    format: date-time
+                                    type: string
+                                required:
+                                  - pods
+                                  - until
                               withdrawn:
                                 description: Whether Kobe has put off this node's change and returns the node to service for now.
                                 type: boolean
@@ -2222,6 +2243,16 @@ spec:
                           sick:
                             description: Whether a pod was already failing before Kobe evicted it. Kobe does not wait for that pod's replacement.
                             type: boolean
+                          flappingPods:
+                            description: Some of the pods that failed repeatedly. While one is Ready, it does not stand in for an evicted pod.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 32
+                            type: array
+                            items:
+                              description: Its UID.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
                           flapping:
                             description: How many of the workload's pods failed repeatedly before the first eviction.
                             format: int32
@@ -2474,8 +2505,64 @@ spec:
                         minLength: 1
                         maxLength: 317
                         type: string
+                    neededLabels:
+                      description: Labels that pods select and that replaced nodes had. If the new nodes lack one, Kobe expects later ones to lack it too.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One label.
+                        type: object
+                        properties:
+                          label:
+                            description: The label, as `key=value`.
+                            minLength: 1
+                            maxLength: 381
+                            type: string
+                          group:
+                            description: The node group.
+                            minLength: 1
+                            type: string
+                          node:
+                            description: UID of a Node that had the label when Kobe began to replace it.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          since:
+                            description: Nodes that have joined since this time count as new.
+                            format: date-time
+                            type: string
+                        required:
+                          - label
+                          - group
+                          - node
+                          - since
+                    unstoppedDaemons:
+                      description: DaemonSet pods whose eviction was refused before their machine was ended.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One pod.
+                        type: object
+                        properties:
+                          uid:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          name:
+                            description: Its namespace and name, and the refusal.
+                            minLength: 1
+                            maxLength: 512
+                            type: string
+                        required:
+                          - uid
+                          - name
                     changed:
-                      description: The nodes that this operation most recently restarted or upgraded.
+                      description: The nodes that this operation most recently restarted, upgraded or launched.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -2497,7 +2584,7 @@ spec:
                       description: "Whether the update is known to work: an evicted pod's replacement has stayed Ready on an updated node for `pace.soakTime`."
                       type: boolean
                     watched:
-                      description: Recently restarted or upgraded nodes, which Kobe watches for signs that the change broke them.
+                      description: Recently restarted, upgraded or launched nodes, which Kobe watches for signs that the change broke them.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -3031,6 +3118,38 @@ spec:
                       - uid
                       - name
                       - revision
+                      - since
+                neededLabels:
+                  description: Labels that pods select and that replaced nodes had. If the new nodes lack one, Kobe expects later ones to lack it too.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 500
+                  type: array
+                  items:
+                    description: One label.
+                    type: object
+                    properties:
+                      label:
+                        description: The label, as `key=value`.
+                        minLength: 1
+                        maxLength: 381
+                        type: string
+                      group:
+                        description: The node group.
+                        minLength: 1
+                        type: string
+                      node:
+                        description: UID of a Node that had the label when Kobe began to replace it.
+                        minLength: 1
+                        maxLength: 64
+                        type: string
+                      since:
+                        description: Nodes that have joined since this time count as new.
+                        format: date-time
+                        type: string
+                    required:
+                      - label
+                      - group
+                      - node
                       - since
                 openBudgets:
                   description: PodDisruptionBudgets that allowed evictions when a batch began. If such a budget later allows none, Kobe waits for it to recover.

@@ -10,9 +10,11 @@ import { evictionOrder } from '../../drain/order.ts'
 import { priorityOf } from '../../placement/find-place.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { momentOf } from '../state/run-facts.ts'
 import { mustStay } from './blocking-pods.ts'
 import { evictionCandidates, isLeaving, type Kept, untilSuccessor } from './eviction-rules.ts'
 import { isPrimary } from './members.ts'
+import { createdAt } from './pod-health.ts'
 import { type PodSet, setsOf } from './pod-sets.ts'
 import { pendingVictims, readyVictimsOf } from './preempted-pods.ts'
 import { budgetsCovering } from './workloads.ts'
@@ -41,17 +43,22 @@ export function keptBySets(facts: RunFacts, keptEarlier: readonly Kept[]): Kept[
 }
 
 /**
- * Orders pods for eviction. A database's primary goes after its replicas, so that it does not hand its role to a pod
+ * Orders pods for eviction. A pod that has come back despite the cordon goes last, because the drain does not evict it
+ * again, and would wait forever for the pods behind it. A database's primary goes after its replicas, so that it does not hand its role to a pod
  * that is about to be evicted. Among the other pods, those with a PodDisruptionBudget go first, and then those of
  * higher priority.
  */
 function comparePreference(facts: RunFacts, a: TrimmedPod, b: TrimmedPod): number {
   return (
+    Number(hasComeBack(facts, a)) - Number(hasComeBack(facts, b)) ||
     Number(isPrimary(facts, a)) - Number(isPrimary(facts, b)) ||
     Number(hasBudget(facts, b)) - Number(hasBudget(facts, a)) ||
     priorityOf(b) - priorityOf(a)
   )
 }
+
+const hasComeBack = ({ batch }: RunFacts, pod: TrimmedPod): boolean =>
+  createdAt(pod) >= momentOf(batch?.startedAt, Number.POSITIVE_INFINITY)
 
 const hasBudget = (facts: RunFacts, pod: TrimmedPod): boolean => budgetsCovering(facts, pod).length > 0
 

@@ -6,6 +6,7 @@
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { DEFAULT_JOB_TIMEOUT } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -18,17 +19,17 @@ import { setLock } from '../state/held-cluster.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
-import { isCordonedInAdvance, isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
+import { isCordonedInAdvance, isServing, momentOf, nodeDeadline, type RunFacts } from '../state/run-facts.ts'
 import { holding, POLL_MS, type Step } from '../state/step.ts'
 import { pendingProblem } from './recovery.ts'
 
 /**
- * Returns until when the node's long jobs may run, in epoch milliseconds, or undefined if the operation does not
- * postpone nodes. New jobs do not extend this deadline. In automatic mode, it also carries over to the next operation.
+ * Returns until when the node's long jobs may run, in epoch milliseconds, or undefined in a plain drain. New jobs
+ * do not extend this deadline. In automatic mode, it also carries over to the next operation.
  */
 export function jobDeadline(facts: RunFacts, member: ClusterNode): number | undefined {
   const { waitCompleted } = facts.spec.drain
-  if (waitCompleted === undefined && !facts.profile.launchesMachines) return undefined
+  if (facts.profile.drainsPlainly) return undefined
   const since = momentOf(waitingSince(facts, member) ?? facts.lock.startedAt, facts.now)
   return since + (parseDuration(waitCompleted?.timeout ?? DEFAULT_JOB_TIMEOUT) ?? 0)
 }
@@ -78,15 +79,25 @@ function cordonForJobs(facts: RunFacts, next: readonly ClusterNode[]): NodeActio
   ]
 }
 
+/**
+ * Returns until when a node with long jobs is postponed. CloudStack's callers expect its timeouts to hold, so for them
+ * the drain begins after `nodeTimeout`, and fails if a job is still running at its own deadline.
+ */
+function postponedUntil(facts: RunFacts, member: ClusterNode): number {
+  const deadline = jobDeadline(facts, member) ?? 0
+  const isCloudStack = facts.observed.operation.metadata.annotations?.[Annotation.requestedThrough] === 'cloudstack'
+  return isCloudStack ? Math.min(deadline, nodeDeadline(facts, facts.lock.startedAt)) : deadline
+}
+
 export const isPostponed = (facts: RunFacts, member: ClusterNode): boolean =>
-  (member.workload?.longJobs.length ?? 0) > 0 && isServing(member) && facts.now < (jobDeadline(facts, member) ?? 0)
+  (member.workload?.longJobs.length ?? 0) > 0 && isServing(member) && facts.now < postponedUntil(facts, member)
 
 /** Returns a problem that names the long jobs on these nodes and their deadline, or undefined if no node is postponed. */
 export function jobsProblem(facts: RunFacts, members: readonly ClusterNode[]): Problem | undefined {
   const busy = members.filter((member) => isPostponed(facts, member))
   if (busy.length === 0) return undefined
   const jobs = someOf(busy.flatMap(({ workload }) => workload?.longJobs ?? []))
-  const until = formatTimestamp(Math.max(...busy.map((member) => jobDeadline(facts, member) ?? 0)))
+  const until = formatTimestamp(Math.max(...busy.map((member) => postponedUntil(facts, member))))
   return { reason: NodeReason.WaitingForJobs, message: `${jobs} on ${named(busy)} may run until ${until}` }
 }
 

@@ -7,6 +7,7 @@ import { podName } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { podsGivenUp } from '../limits/local-data.ts'
+import type { NodeFacts } from '../model.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { displacedPods } from './evicted-pods.ts'
 import { createdAt, failureOf, isStarting, isUnready, lacksNode } from './pod-health.ts'
@@ -80,7 +81,7 @@ function excuseOf(facts: RunFacts, pod: TrimmedPod, state: PodState): Excuse | u
  * Returns tests for whether a pod that fits on no node now would fit if other people's cordons were lifted, or the
  * batch's Nodes were deleted.
  */
-const placementExcuses = memoize(({ observed, batch, profile, byName, entries }: RunFacts) => {
+const placementExcuses = memoize(({ observed, batch, lock, profile, byName, entries }: RunFacts) => {
   const { scheduling } = observed
   // No test applies while nodes are being retired, because the cordoned nodes will never take pods again.
   if (scheduling === undefined || profile.leavesNoPod) return []
@@ -90,7 +91,10 @@ const placementExcuses = memoize(({ observed, batch, profile, byName, entries }:
       judgePod(scheduling, pod).verdict === 'DoesNotFit' && judgePod(changed, pod, options).verdict === 'Fits',
   })
   const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)
-  const uncordoned = new Set(cordoned.filter((name) => byName.get(name)?.node?.cordon !== 'ours'))
+  // The cordon of a node that has joined during the operation is no excuse, because it may come from the new image.
+  const isOthers = ({ cordon, createdAt = '' }: Partial<NodeFacts> = {}): boolean =>
+    cordon !== 'ours' && createdAt <= lock.startedAt
+  const uncordoned = new Set(cordoned.filter((name) => isOthers(byName.get(name)?.node)))
   const removesNodes = batch !== undefined && profile.endedBy === 'Provider'
   const nodes = scheduling.nodes.filter(({ metadata }) => !entries.has(metadata.name))
   return [

@@ -4,6 +4,7 @@
  * without a node, crashing pods, too few Ready pods, DaemonSets.
  */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { podName } from '../../drain/pod.ts'
@@ -14,31 +15,35 @@ import { daemonsProblem } from './daemons.ts'
 import { byController, displacedPods } from './evicted-pods.ts'
 import { failureOf } from './pod-health.ts'
 import { podState } from './pod-state.ts'
-import { failingOnChangedNodes } from './proof/moved-pods.ts'
-import { describeShortage, disturbedWorkloads, healthOfPod, type WorkloadHealth } from './workload-health.ts'
+import { excusedPods, failingOnTargets } from './proof/moved-pods.ts'
+import { describeShortage, disturbedWorkloads, healthOfPod, shortfall, type WorkloadHealth } from './workload-health.ts'
 import { nodeNameOf, unreadableWorkloads } from './workloads.ts'
 
-export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedProblem | undefined {
+export function recoveryProblem(
+  facts: RunFacts,
+  acceptsNoRoom = false,
+  waiting: readonly TrimmedPod[] = [],
+): TimedProblem | undefined {
   if (!facts.requires.readyPods) return undefined
   return (
     unreadableWorkloads(facts) ??
-    (acceptsNoRoom ? undefined : pendingProblem(facts)) ??
+    (acceptsNoRoom ? undefined : pendingProblem(facts, waiting)) ??
     failingProblem(facts) ??
-    failingOnChangedNodes(facts) ??
-    shortageProblem(facts, acceptsNoRoom) ??
+    failingOnTargets(facts) ??
+    shortageProblem(facts, acceptsNoRoom, waiting) ??
     daemonsProblem(facts)
   )
 }
 
 /**
  * Returns what has not recovered yet, for the check before the operation ends or terminates a drained machine. With
- * `allowNoRoom`, pods without a node are accepted.
+ * `allowNoRoom`, pods without a node are accepted. So are the pods in `waiting`, and what their workloads lack for them.
  */
-export const strandedProblem = (facts: RunFacts): TimedProblem | undefined =>
-  recoveryProblem(facts, !facts.requires.room)
+export const strandedProblem = (facts: RunFacts, waiting: readonly TrimmedPod[] = []): TimedProblem | undefined =>
+  recoveryProblem(facts, !facts.requires.room, waiting)
 
-export function pendingProblem(facts: RunFacts): TimedProblem | undefined {
-  const pods = displacedPods(facts).filter((pod) => podState(facts, pod).excuse === undefined)
+export function pendingProblem(facts: RunFacts, waiting: readonly TrimmedPod[] = []): TimedProblem | undefined {
+  const pods = displacedPods(facts).filter((pod) => podState(facts, pod).excuse === undefined && !waiting.includes(pod))
   if (pods.length === 0) return undefined
   const [why = 'the scheduler has not placed them yet'] = pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])
   const message = `evicted pods have no node: ${someOf(pods.map(podName))} (${why})`
@@ -57,9 +62,7 @@ function failingProblem(facts: RunFacts): TimedProblem | undefined {
     return kind === 'Failing' && excuse === undefined
   })
   // Each controller may have as many failing pods as it had pending or unready ones before the eviction.
-  const added = facts.lock.evicted.flatMap(
-    ({ uid, pending = 0, unready = 0 }) => failing.get(uid)?.slice(pending + unready) ?? [],
-  )
+  const added = facts.lock.evicted.flatMap(({ uid }) => failing.get(uid)?.slice(excusedPods(facts, uid)) ?? [])
   const pods = added.filter((pod) => {
     const health = healthOfPod(facts, pod)
     return health === undefined || health.workload.optsOut || health.shortage !== undefined
@@ -69,8 +72,17 @@ function failingProblem(facts: RunFacts): TimedProblem | undefined {
   return { reason: NodeReason.PodsFailing, message, since: oldest(pods.map((pod) => healthOfPod(facts, pod))) }
 }
 
-function shortageProblem(facts: RunFacts, acceptsNoRoom: boolean): TimedProblem | undefined {
-  const short = disturbedWorkloads(facts).filter(({ shortage }) => shortage && !(acceptsNoRoom && shortage.isForRoom))
+function shortageProblem(
+  facts: RunFacts,
+  acceptsNoRoom: boolean,
+  waiting: readonly TrimmedPod[],
+): TimedProblem | undefined {
+  const isWaiting = (pod: TrimmedPod): boolean => waiting.includes(pod)
+  const onlyWaits = (health: WorkloadHealth): boolean =>
+    health.unready.some(isWaiting) && shortfall(health, health.baseline, isWaiting) === 0
+  const short = disturbedWorkloads(facts).filter(
+    (health) => health.shortage && !(acceptsNoRoom && health.shortage.isForRoom) && !onlyWaits(health),
+  )
   if (short.length === 0) return undefined
   return {
     reason: NodeReason.PodsNotReady,

@@ -6,6 +6,7 @@
 import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../api/resource.ts'
+import type { WorkloadRecord } from '../../../api/v1alpha1/availability-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoizePair } from '../../../base/memoize.ts'
 import { plural } from '../../../base/plural.ts'
@@ -15,6 +16,7 @@ import { podName } from '../../drain/pod.ts'
 import { judgePod } from '../../placement/pending-pods.ts'
 import type { Problem } from '../state/problem.ts'
 import { drainStart, momentOf, type RunFacts } from '../state/run-facts.ts'
+import { letsPodsWait } from '../state/surge.ts'
 import { isStarting, isStoppingInTime } from './pod-health.ts'
 import { podState } from './pod-state.ts'
 import { creationRefusal } from './refusals/refusals.ts'
@@ -48,7 +50,10 @@ interface PodsByState {
 }
 
 export interface WorkloadHealth extends PodsByState {
-  /** How many pods were Ready before the evictions. The workload has recovered once that many are Ready again. */
+  /**
+   * How many pods were Ready before the evictions. The workload has recovered once that many are Ready again. A pod that
+   * had failed repeatedly counts only while it is Ready, so that it neither holds the operation nor hides a missing pod.
+   */
   readonly baseline: number
   /** A Service whose primary pod the operation has evicted, if no other pod has taken over that role yet. */
   readonly withoutPrimary: Service | undefined
@@ -78,7 +83,7 @@ interface Shortage {
 export const workloadHealth = memoizePair((facts: RunFacts, workload: Workload): WorkloadHealth => {
   const pods = podsByState(facts, workload)
   const record = isRevised(facts, workload) ? undefined : workloadRecords(facts.lock).get(workload.uid)
-  const baseline = record?.ready ?? 0
+  const baseline = (record?.ready ?? 0) + countReadyFlapping(record, pods.ready)
   const withoutPrimary = serviceWithoutPrimary(facts, workload, record?.primaryOf)
   const awaitedSuccessors = countAwaitedSuccessors(facts, pods, baseline)
   const expected = Math.max(awaitedSuccessors, countStarting(facts, pods))
@@ -86,6 +91,9 @@ export const workloadHealth = memoizePair((facts: RunFacts, workload: Workload):
   const mayBlock = !workload.optsOut && facts.requires.readyPods
   return { ...pods, baseline, withoutPrimary, awaitedSuccessors, expected, shortage, mayBlock }
 })
+
+export const countReadyFlapping = (record: WorkloadRecord | undefined, ready: readonly TrimmedPod[]): number =>
+  record?.flappingPods ? ready.filter(({ metadata }) => record.flappingPods?.includes(metadata.uid)).length : 0
 
 export function healthOfPod(facts: RunFacts, pod: TrimmedPod): WorkloadHealth | undefined {
   const workload = workloadOfPod(facts, pod)
@@ -184,18 +192,18 @@ function isAwaited(facts: RunFacts, pod: TrimmedPod): boolean {
   return kind === 'Pending' || (facts.requires.room && !waitsForBatch(facts, pod))
 }
 
-/**
- * Returns true if the pod fits only on a node of the batch, and so stays Pending until that node is back. It is false
- * for a scale-down, a surge or a retirement without replacements, whose nodes never come back.
- */
-export function waitsForBatch({ observed, profile, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
-  const { scheduling } = observed
-  if (scheduling === undefined || profile.fate === 'Removed' || batch?.surge) return false
+/** Returns true if the pod fits on no node now, but would fit on a node of the batch. */
+export function needsBatch({ observed: { scheduling }, entries }: RunFacts, pod: TrimmedPod): boolean {
   return (
+    scheduling !== undefined &&
     judgePod(scheduling, pod).verdict !== 'Fits' &&
     judgePod(scheduling, pod, { uncordoned: new Set(entries.keys()) }).verdict !== 'DoesNotFit'
   )
 }
+
+/** Returns true if the pod stays Pending until a node of the batch is back or replaced. */
+export const waitsForBatch = (facts: RunFacts, pod: TrimmedPod): boolean =>
+  letsPodsWait(facts) && needsBatch(facts, pod)
 
 export const describeMissingPrimary = ({ name }: Workload, service: Service): string =>
   `${nameWithKind('Service', service)} has no Ready pod, because no member of ${name} has become the primary`

@@ -21,12 +21,14 @@ import { isUnready, lacksNode } from '../availability/pod-health.ts'
 import { majorityOf } from '../availability/pod-sets.ts'
 import { isDamaged } from '../availability/records/damage.ts'
 import { lastingRefusal } from '../availability/refusals/refusals.ts'
+import { foreseenDaemonsProblem } from '../availability/served-daemons.ts'
 import { optsIn, startsFirst } from '../availability/start-first.ts'
 import { podWebhooks } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
 import { allWorkloads, budgetsCovering, nodeNameOf, podsOn, workloadOfPod } from '../availability/workloads.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { crowdedOut, roomProblem } from '../limits/room.ts'
+import { labelsAtRisk } from '../limits/successor-labels.ts'
 import type { ClusterNode } from '../model.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
@@ -238,14 +240,17 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
 }
 
 /**
- * Checks whether the node's pods would fit on other nodes. Returns true if it newly finds that they would not, or that
- * pending pods may take the room. The result is cached, and `blockageOf` ranks the node later from then on.
+ * Checks whether the node's pods would fit on other nodes. Returns true if it newly finds that they would not, that
+ * pending pods may take the room, or that they need a label which the node's replacement may lack. The result is
+ * cached, and `blockageOf` ranks the node later from then on.
  */
 export function discoverNoRoom(facts: RunFacts, member: ClusterNode): boolean {
   const { scheduling } = facts.observed
   const known = scheduling && findingsOf(scheduling).withoutRoom
   if (known === undefined || known.has(member.name) || known.size >= MAX_WITHOUT_ROOM) return false
-  if (roomProblem(facts, [member]) !== undefined) known.set(member.name, Turn.WithoutRoom)
-  else if (crowdedOut(facts, [member]).length > 0) known.set(member.name, Turn.Doubtful)
+  if ((roomProblem(facts, [member]) ?? foreseenDaemonsProblem(facts, [member])) !== undefined)
+    known.set(member.name, Turn.WithoutRoom)
+  else if (crowdedOut(facts, [member]).length + labelsAtRisk(facts, member).length > 0)
+    known.set(member.name, Turn.Doubtful)
   return known.has(member.name)
 }

@@ -10,6 +10,7 @@ import { heldProblem } from '../availability/blocking-pods.ts'
 import { closedBudgetProblem } from '../availability/closed-budgets.ts'
 import { damageProblem } from '../availability/records/damage.ts'
 import { recoveryProblem } from '../availability/recovery.ts'
+import { foreseenDaemonsProblem } from '../availability/served-daemons.ts'
 import { unreadableWorkloads } from '../availability/workloads.ts'
 import { budgetOf } from '../limits/budget.ts'
 import { isLeftover } from '../limits/left-out.ts'
@@ -17,6 +18,7 @@ import { dataProblem } from '../limits/local-data.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from '../limits/quorum.ts'
 import { isDead, isRepair } from '../limits/repair.ts'
 import { roomProblem } from '../limits/room.ts'
+import { isSetAside } from '../limits/unreachable.ts'
 import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
@@ -39,7 +41,9 @@ export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Timed
   const unreadable = missingData(facts.observed)
   if (unreadable !== undefined) return [unreadable]
   const names = new Set(going.map(({ name }) => name))
-  const others = members.filter((member) => !names.has(member.name) && !isLeftover(facts, member))
+  const others = members.filter(
+    (member) => !names.has(member.name) && !isLeftover(facts, member) && !isSetAside(facts, member),
+  )
   // With `allowApiDowntime`, the nodes of a control plane that is too small to lose one are exempt, because they could
   // never pass the checks that protect its availability.
   const { allowApiDowntime } = facts.observed.operation.spec
@@ -53,6 +57,7 @@ export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Timed
     awaitsEvictedPods(facts, going) ? podsProblem(facts, going) : undefined,
     facts.batch === undefined || repairs ? undefined : unreadableWorkloads(facts),
     roomProblem(facts, going),
+    foreseenDaemonsProblem(facts, going),
   ].filter((problem) => problem !== undefined)
 }
 

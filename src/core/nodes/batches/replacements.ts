@@ -1,35 +1,43 @@
-/** Makes `kobe node retire --replace` wait between batches until the retired nodes have been replaced. */
+/** Makes an operation wait between batches until each node that it has given up has a replacement in service. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
-import { absentDaemons, awaitedDaemonSets } from '../availability/daemons.ts'
-import { nodesOnTrial } from '../availability/proof/moved-pods.ts'
-import { nameWithKind } from '../availability/workloads.ts'
+import { missingDaemons } from '../../placement/daemons.ts'
+import { awaitedDaemonSets } from '../availability/daemons.ts'
+import { targetNodes } from '../availability/proof/targets.ts'
+import { isWork } from '../limits/work.ts'
+import { isCordonedReplacement } from '../state/ledger.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
-/** Returns a problem, which holds back the next batch, until each retired node has a replacement whose DaemonSet pods are Ready. */
+/** Returns a problem, which holds back the next batch and the operation's success, while a replacement is not in service. */
 export function replacementProblem(facts: RunFacts): Problem | undefined {
-  if (facts.profile.fate !== 'Replaced' || facts.profile.launchesMachines || facts.batch !== undefined) return undefined
-  const awaited = (facts.observed.retired ?? []).flatMap(({ name, awaitsReplacement: why }) =>
-    why === undefined ? [] : `${name} has no replacement yet: ${why}`,
-  )
-  const causes = awaited.length > 0 ? awaited : unreadyDaemons(facts)
+  if (facts.profile.fate !== 'Replaced' || facts.batch !== undefined) return undefined
+  const causes = facts.profile.launchesMachines ? cordonedReplacements(facts) : awaitedReplacements(facts)
   return causes.length === 0 ? undefined : { reason: NodeReason.NoReplacement, message: someOf(causes) }
 }
 
+/** A rotation replaces a machine again if it has a defect, so only a cordon needs the user. */
+const cordonedReplacements = (facts: RunFacts): string[] =>
+  facts.observed.members
+    .filter((member) => isCordonedReplacement(facts.observed, member) && !isWork(facts, member))
+    .map(({ name }) => `the new node ${name} is cordoned: uncordon it, or terminate its machine`)
+
 /**
- * Returns a message for each DaemonSet that is not Ready on a new node. It considers the DaemonSets that were recorded
- * in the lock, except those that were already unready on the last retired node.
+ * Describes the retired nodes that have no replacement yet, or else the DaemonSets that are not Ready on a new node.
+ * DaemonSets that were already unready on the last retired node do not count.
  */
-function unreadyDaemons(facts: RunFacts): string[] {
-  const { sets = [], nodes = [] } = (facts.requires.readyPods && facts.lock.daemons) || {}
-  const awaited = awaitedDaemonSets(facts).filter(
-    ({ metadata: { uid } }) => sets.includes(uid) && !nodes.at(-1)?.unready?.includes(uid),
+function awaitedReplacements(facts: RunFacts): string[] {
+  const { retired = [], scheduling } = facts.observed
+  const awaited = retired.flatMap(({ name, awaitsReplacement: why }) =>
+    why === undefined ? [] : `${name} has no replacement yet: ${why}`,
   )
-  return [...nodesOnTrial(facts)].flatMap((name) =>
-    absentDaemons(facts, name, awaited).map(
-      (set) => `${nameWithKind('DaemonSet', set)} is not Ready on the new node ${name}`,
-    ),
+  if (awaited.length > 0 || scheduling === undefined) return awaited
+  const { sets = [], nodes = [] } = (facts.requires.readyPods && facts.lock.daemons) || {}
+  const names = awaitedDaemonSets(facts)
+    .filter(({ metadata: { uid } }) => sets.includes(uid) && !nodes.at(-1)?.unready?.includes(uid))
+    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)
+  return [...targetNodes(facts)].flatMap((node) =>
+    missingDaemons(scheduling, node, names).map((name) => `DaemonSet ${name} is not Ready on the new node ${node}`),
   )
 }

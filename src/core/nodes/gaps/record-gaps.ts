@@ -12,6 +12,7 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { type GapRecord, MAX_LISTED, type RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { ownerName } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { disturbedWorkloads } from '../availability/workload-health.ts'
 import { isEndpoint, isNodeDown, nodeNameOf } from '../availability/workloads.ts'
@@ -19,7 +20,14 @@ import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { type BackdatedGaps, backdatedGaps, type PodEvent, subjectKey } from './lost-nodes.ts'
 import { longestFirst, secondsOf } from './report-gaps.ts'
-import { isDismissed, type Subject, subjectOfGap, subjectsOfPod, subjectsOfWorkload } from './subjects.ts'
+import {
+  isDismissed,
+  mayBeStranded,
+  type Subject,
+  subjectOfGap,
+  subjectsOfPod,
+  subjectsOfWorkload,
+} from './subjects.ts'
 
 const MAX_NODES = 10
 
@@ -123,12 +131,15 @@ function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, ev
     counts.set(subjectKey(subject), count)
     return count
   }
+  const isWanted = (pod: TrimmedPod): boolean =>
+    !isDismissed(scheduling, pod) ||
+    (facts.entries.has(nodeNameOf(pod)) && mayBeStranded(facts, scheduling, ownerName(pod)))
   for (const { subject, change } of steps) move(subject, -change)
   for (const { subject, pod, change, at, isDone } of steps) {
     const ready = move(subject, change)
     const needed = subject.majority ?? 1
     if (ready >= needed) ledger.end(subject, at)
-    else if (ready - change === needed && !isDone && !isDismissed(scheduling, pod)) ledger.begin(subject, at)
+    else if (ready - change === needed && !isDone && isWanted(pod)) ledger.begin(subject, at)
   }
 }
 
@@ -158,7 +169,11 @@ const hasEnough = (facts: RunFacts, { pods, majority = 1 }: Subject): boolean =>
 function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger): void {
   const open = [...ledger.open.values()]
   const subjects = new Map(open.map((gap) => [gap, subjectOfGap(facts, scheduling, gap, open)]))
-  const gone = new Set(open.flatMap((gap) => (subjects.get(gap) || gap.majority ? [] : gap.name)))
+  const gone = new Set(
+    open.flatMap((gap) =>
+      subjects.get(gap) || gap.majority || mayBeStranded(facts, scheduling, gap.name) ? [] : gap.name,
+    ),
+  )
   for (const [gap, subject] of subjects) {
     if (subject === undefined || gone.has(gap.workload ?? '')) ledger.end(gap, facts.now, CACHE_LAG_MS)
     else if (hasEnough(facts, subject)) ledger.end(gap, facts.now)

@@ -85,6 +85,13 @@ function withMajority(whole: Subject, members: number): Subject[] {
   return majority === 0 ? [whole] : [whole, { ...whole, loses: 'Majority', majority }]
 }
 
+/**
+ * Returns true if the named owner is a DaemonSet that may want no pod only because the operation has removed the last
+ * node that it fits on. Its Service is then down, although the DaemonSet looks scaled to zero.
+ */
+export const mayBeStranded = ({ profile }: RunFacts, { daemonSets }: SchedulingFacts, owner: string): boolean =>
+  profile.fate !== 'Returns' && daemonSets.some((set) => !isDeleting(set) && nameWithKind('DaemonSet', set) === owner)
+
 /** Returns true if the pod's owner has been deleted or scaled to zero. An owner that cannot be read counts as present. */
 export function isDismissed(scheduling: SchedulingFacts, pod: TrimmedPod): boolean {
   const owner = controllerOf(pod)

@@ -1,9 +1,11 @@
 /** Computes how many nodes of a group may be unavailable at a time, for whatever cause, and which ones are. */
+
 import { resolveIntOrPercent } from '../../../api/quantity.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
 import { hasRestarted, neverWentDown } from '../state/node-progress.ts'
 import { hasNode, isServing, type RunFacts } from '../state/run-facts.ts'
+import { isSetAside } from './unreachable.ts'
 
 /** Resolves a number or a percentage of the group. It rounds down, but returns at least 1. */
 export const resolveAmount = (amount: number | string, of: number): number =>
@@ -37,10 +39,12 @@ export function groupBudget(group: NodeGroup | undefined, { asked, members, work
 
 /**
  * Returns the group's nodes that are not serving. That includes a node that this operation has taken down and whose
- * Ready condition is merely stale.
+ * Ready condition is merely stale. An unreachable node that is to be removed anyway does not count.
  */
 export const unavailableIn = (facts: RunFacts, group: string): ClusterNode[] =>
-  (facts.byGroup.get(group) ?? []).filter((member) => !isServing(member) || isComingBack(facts, member))
+  (facts.byGroup.get(group) ?? []).filter(
+    (member) => (!isServing(member) && !isSetAside(facts, member)) || isComingBack(facts, member),
+  )
 
 function isComingBack(facts: RunFacts, member: ClusterNode): boolean {
   const entry = facts.entries.get(member.name)

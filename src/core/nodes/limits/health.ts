@@ -64,3 +64,9 @@ export function capacityOf(members: readonly ClusterNode[]): { cpu: number; memo
   }
   return { cpu, memory: `${memoryMiB}Mi` }
 }
+
+/** Returns what to add to a refusal that is due to the state Alert, so that it names the cause, or '' if the cause is gone. */
+export function describeAlert(facts: ClusterFacts): string {
+  const problem = clusterProblem(facts)
+  return problem === undefined ? '' : ` (${problem.message})`
+}

@@ -2,10 +2,12 @@
  * Decides which nodes an operation skips, and why. The operation changes all others, and reports the skipped ones in
  * `lastError` at the end.
  */
+
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { ClusterNode } from '../model.ts'
 import { isAlive, surgeRoom } from '../state/ledger.ts'
+import type { Problem } from '../state/problem.ts'
 import { restartUndecided } from '../state/restart.ts'
 import {
   hasFailedToJoin,
@@ -20,6 +22,7 @@ import { cannotRestart } from './cannot-restart.ts'
 import { dataAtRisk } from './local-data.ts'
 import { cannotLose } from './quorum.ts'
 import { isDead } from './repair.ts'
+import { whySetAside } from './unreachable.ts'
 import { isWork } from './work.ts'
 
 export interface LeftOut {
@@ -40,18 +43,21 @@ const reasonOfProvider = ({ machine }: ClusterNode): NodeReason =>
 /** Returns why the operation skips a node that needs a change, or undefined if it does not. */
 export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'> | undefined {
   const { operation } = facts.observed
+  const unreachable = whySetAside(facts, member)
+  if (unreachable !== undefined) return { reason: NodeReason.NodeNotEmpty, message: unreachable }
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
   const unsupported = member.machine?.command?.leftOut ?? providerLimit(facts, member)
   if (unsupported !== undefined) return { reason: reasonOfProvider(member), message: unsupported }
-  if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker)
-    return {
-      reason: NodeReason.LastWorker,
-      message: `the only ${facts.counts.worker === 1 ? '' : 'schedulable '}worker: add --allow-last-worker`,
-    }
+  if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker) return lastWorker(facts)
   if (facts.skipped.has(member.name)) return { reason: NodeReason.DrainSkipped, message: skipMessage(facts, member) }
   return protection(facts, member)
 }
+
+const lastWorker = ({ counts }: RunFacts): Problem => ({
+  reason: NodeReason.LastWorker,
+  message: `the only ${counts.worker === 1 ? '' : 'schedulable '}worker: add --allow-last-worker`,
+})
 
 function protection(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'> | undefined {
   const veto = disruptionVeto(member, isDead(facts, member))

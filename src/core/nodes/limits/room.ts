@@ -9,23 +9,22 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { podName } from '../../drain/pod.ts'
-import { cordonedNode, nodeOf, restartedNode, successorOf, taintedNode } from '../../placement/future-nodes.ts'
+import { cordonedNode, nodeOf, restartedNode, taintedNode } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement, SchedulingFacts } from '../../placement/model.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { ClusterNode } from '../model.ts'
 import { isStaying } from '../state/command.ts'
-import { inheritanceOf } from '../state/inheritance.ts'
 import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'
 import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { completedRestart } from '../state/restart.ts'
 import { isCordonedInAdvance, isForced, isServing, type RunFacts } from '../state/run-facts.ts'
-import { isSpareMember, surges } from '../state/surge.ts'
+import { letsPodsWait, surges } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { podsGivenUp } from './local-data.ts'
-import { isWork } from './work.ts'
+import { describeLostLabels, expectedSuccessors } from './successor-labels.ts'
 
 const hasEarlyCordon = ({ node }: ClusterNode): boolean => node !== undefined && isCordonedInAdvance(node)
 
@@ -78,38 +77,16 @@ function futureRoom(facts: RunFacts, going: readonly ClusterNode[]): Pick<Placem
   const nodesOf = (members: readonly ClusterNode[]): PlacementNode[] =>
     members.flatMap(({ name }) => (observed.scheduling && nodeOf(observed.scheduling, name)) ?? [])
   // A scale-down brings no nodes back. In a running batch with surge, the new nodes have already joined, so nothing has to be predicted.
-  if (profile.fate === 'Removed' || batch?.surge) return {}
+  if (!letsPodsWait(facts)) return {}
   const restarted = (member: ClusterNode): PlacementNode[] =>
     nodesOf([member])
       .map((node) => taintedNode(restartedNode(node), taintsOfChange(facts)))
       .map((node) => (member.node?.cordon === 'foreign' && !isSuspect(member) ? cordonedNode(node) : node))
   if (profile.fate === 'Returns') return { afterwards: going.flatMap(restarted) }
-  if (!profile.launchesMachines) return { afterwards: nodesOf(going).map((node) => successorOf(node)) }
-  const successors = going
-    .filter((member) => !isSpareMember(facts, member))
-    .flatMap((member) => nodesOf([member]).map((node) => successorOf(node, withoutLostLabels(facts, member, node))))
-  return batch === undefined && surges(facts, going) ? { coming: successors } : { afterwards: successors }
-}
-
-/**
- * Returns the labels that the node's replacement is expected to have. In a scaling group, Kobe does not copy labels and
- * cannot read which ones the launch settings provide. It therefore looks at the nodes that joined during this
- * operation, and counts a label that none of them has as lost.
- */
-function withoutLostLabels(
-  facts: RunFacts,
-  member: ClusterNode,
-  node: PlacementNode,
-): { labels?: Record<string, string> } {
-  const { labels: atRisk } = facts.observed.capabilities.scalingGroups ? inheritanceOf(member) : {}
-  if (atRisk === undefined) return {}
-  const launched = (facts.byGroup.get(member.group) ?? []).filter(
-    (one) => (one.node?.createdAt ?? '') >= facts.lock.startedAt && isServing(one) && !isWork(facts, one),
-  )
-  if (launched.length === 0) return {}
-  const stays = ([key, value]: [string, string]): boolean =>
-    !Object.hasOwn(atRisk, key) || launched.some((one) => one.node?.labels?.[key] === value)
-  return { labels: Object.fromEntries(Object.entries(node.metadata.labels ?? {}).filter(stays)) }
+  const successors = expectedSuccessors(facts, going)
+  return batch === undefined && profile.launchesMachines && surges(facts, going)
+    ? { coming: successors }
+    : { afterwards: successors }
 }
 
 /**
@@ -193,7 +170,10 @@ export function roomProblem(facts: RunFacts, going: readonly ClusterNode[]): Pro
     const message = `${someOf(placements.map(describePreemption))}: make room, or start again with --allow-pending-pods`
     return placements.length === 0 ? undefined : { reason: NodeReason.NoRoom, message }
   }
-  return { reason: NodeReason.NoRoom, message: `${unplaced}: make room, or start again with --allow-no-room` }
+  return {
+    reason: NodeReason.NoRoom,
+    message: `${unplaced}${describeLostLabels(facts, going)}: make room, or start again with --allow-no-room`,
+  }
 }
 
 export function describePreemption({ pod, from, preemption }: PodPlacement): string {

@@ -19,11 +19,13 @@ const needsRestart = (facts: RunFacts, member: ClusterNode): boolean =>
   differs(facts, member) || restartReason(facts, member) !== undefined
 
 /**
- * Returns true if a node that an earlier change has probably broken should be changed again. Only a manual operation
- * does that. In `kobe node maintain`, the provider decides which nodes are due instead.
+ * Returns true if a node that an earlier change has probably broken should be changed again. An automatic operation
+ * does that only once somebody has resumed it. In `kobe node maintain`, the provider decides which nodes are due instead.
  */
 const isDueAgain = (facts: RunFacts, member: ClusterNode): boolean =>
-  isSuspect(member) && !isAutomatic(facts.observed.operation) && facts.profile.driver !== 'CommandLine'
+  isSuspect(member) &&
+  (!isAutomatic(facts.observed.operation) || facts.lock.resumes !== undefined) &&
+  facts.profile.driver !== 'CommandLine'
 
 /**
  * Returns true if a rotation replaces this node because it is dead, even if it is up to date. It replaces a dead worker
@@ -41,6 +43,7 @@ export function isWork(facts: RunFacts, member: ClusterNode): boolean {
   const replaces = facts.profile.launchesMachines
   if (replaces && hasFailedToJoin(facts, member)) return true
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
+  if (isDueAgain(facts, member)) return true
   if (replaces) return isOrphan(member) || differs(facts, member) || needsRepair(facts, member)
-  return isStopped(member) || isDueAgain(facts, member) || needsRestart(facts, member)
+  return isStopped(member) || needsRestart(facts, member)
 }

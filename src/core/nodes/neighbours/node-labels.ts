@@ -6,7 +6,7 @@
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
-import { type BatchSelection, workOf } from '../batches/pick-batch.ts'
+import { workOf } from '../batches/pick-batch.ts'
 import type { ClusterNode, NodeFacts, RotationLabel } from '../model.ts'
 import { type NodeAction, type NodeWrite, nodeFence, releaseNode } from '../state/action.ts'
 import { carryOver } from '../state/inheritance.ts'
@@ -43,16 +43,15 @@ export function untaintNode(node: NodeFacts): NodeWrite | undefined {
 }
 
 /**
- * Returns the writes that taint the workers that are still to be drained, so that evicted pods prefer the workers that
- * are done. It runs before each batch of a restart or an upgrade.
+ * Returns the writes that taint the workers that are still to be drained, so that evicted pods prefer the others. That
+ * includes the nodes of the next batch, because a pod that tolerates the cordon could otherwise come straight back.
  */
-export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection): NodeAction[] {
+export function taintWaitingNodes(facts: RunFacts, members: readonly ClusterNode[]): NodeAction[] {
   if (facts.profile.drainsPlainly || !facts.observed.scheduling?.pods.some(needsNewPlace)) return []
-  const waiting = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
+  const waiting = new Set(members)
   return forNodes(facts, (node, member) => {
     if (!waiting.has(member)) return untaintNode(node)
-    const needsTaint = member.type === 'worker' && !hasRotationTaint(node) && !members.includes(member)
-    return needsTaint ? taintNode(node, true) : undefined
+    return member.type === 'worker' && !hasRotationTaint(node) ? taintNode(node, true) : undefined
   })
 }
 

@@ -3,8 +3,11 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
+import { someOf } from '../../../base/some-of.ts'
+import { ownerName } from '../../drain/pod.ts'
 import type { Note } from '../../plan.ts'
 import { jobCheckNotes } from '../limits/foreseen-health.ts'
+import { labelsAtRisk } from '../limits/successor-labels.ts'
 import type { ClusterNode, ManagedClusterObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { freezesOf } from '../run/wait.ts'
@@ -32,6 +35,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...imageNotes(facts),
     ...unreportedNotes(facts),
     ...inheritanceNotes(facts, planned),
+    ...needNotes(facts, planned),
     ...jobCheckNotes(observed.cluster),
     ...(batches.length === 0 ? [] : hooksOf(facts)).map(({ name, when }) =>
       note(
@@ -78,6 +82,14 @@ function inheritanceNotes({ observed, profile }: RunFacts, planned: readonly Clu
   const isLost = observed.capabilities.scalingGroups === true
   const message = profile.launchesMachines ? describeInheritance(planned, isLost) : undefined
   return message === undefined ? [] : [note(NodeReason.Provisioning, message, isLost ? 'Warning' : 'Info')]
+}
+
+/** Returns a warning about the labels and taints that pods need from replacements to which Kobe cannot copy them. */
+function needNotes(facts: RunFacts, planned: readonly ClusterNode[]): Note[] {
+  const needs = planned.flatMap((member) => labelsAtRisk(facts, member))
+  const listed = (names: string[]): string => someOf([...new Set(names)])
+  const message = `the new nodes must come with ${listed(needs.map(({ what }) => what))}, which Kobe does not copy: ${listed(needs.map(({ pod }) => ownerName(pod)))} may have no place otherwise`
+  return needs.length === 0 ? [] : [note(NodeReason.NoRoom, message, 'Warning')]
 }
 
 function imageNotes(facts: RunFacts): Note[] {

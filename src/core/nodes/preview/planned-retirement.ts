@@ -5,7 +5,8 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
-import { ownerName } from '../../drain/pod.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { ownerName, toleratesCordon } from '../../drain/pod.ts'
 import { restartedNode } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
 import { nodeMatches } from '../../placement/node-affinity.ts'
@@ -13,14 +14,14 @@ import { placePods } from '../../placement/place-pods.ts'
 import { untolerated } from '../../placement/taints.ts'
 import type { Note } from '../../plan.ts'
 import { MAX_NAMED } from '../availability/records/interruptions.ts'
-import { allWorkloads, podsOfController } from '../availability/workloads.ts'
+import { foreseenDaemonsProblem } from '../availability/served-daemons.ts'
+import { allWorkloads, podsOfController, podsOn } from '../availability/workloads.ts'
 import { dataProblem } from '../limits/local-data.ts'
 import { describePreemption, placementRequest, podsWithoutRoom } from '../limits/room.ts'
+import { isUnreachable, podsLeftOn } from '../limits/unreachable.ts'
 import type { ClusterNode } from '../model.ts'
-import { strandedDaemons } from '../retire/dependents.ts'
 import type { PlannedMove, RolloutPlan } from '../state/cluster-insight.ts'
 import { isDue, isStaying } from '../state/command.ts'
-import { overridesOf } from '../state/overrides.ts'
 import { allOf, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
@@ -34,8 +35,7 @@ export function withRetirement(facts: RunFacts, plan: RolloutPlan, placements: r
   if (!facts.profile.leavesNoPod) return plan
   const chosen = facts.observed.members.filter(isDue)
   const data = dataProblem(facts.observed, chosen)
-  // `--allow-no-room` skips the check of DaemonSets, because an autoscaler may still add the nodes on which they will run.
-  const daemons = overridesOf(facts.observed).allowNoRoom ? undefined : strandedDaemons(facts)
+  const daemons = facts.profile.fate === 'Removed' ? foreseenDaemonsProblem(facts, chosen) : undefined
   const refusals = [plan.refused as Problem | undefined, data, roomRefusal(facts, chosen), daemons].filter(
     (problem) => problem !== undefined,
   )
@@ -43,7 +43,12 @@ export function withRetirement(facts: RunFacts, plan: RolloutPlan, placements: r
     ...plan,
     ...(refusals.length > 0 && { refused: allOf(refusals) }),
     moves: movesOf(facts, placements),
-    notes: [...plan.notes, ...idleWorkloadNotes(facts)],
+    notes: [
+      ...plan.notes,
+      ...idleWorkloadNotes(facts),
+      ...returningPodNotes(facts, chosen),
+      ...unreachableNotes(facts, chosen),
+    ],
   }
 }
 
@@ -106,4 +111,21 @@ function idleWorkloadNotes(facts: RunFacts): Note[] {
   })
   const message = `these workloads have no pods now, and could only run on the chosen nodes: ${someOf(names, MAX_NAMED)}`
   return names.length === 0 ? [] : [note(NodeReason.NoRoom, message, 'Warning')]
+}
+
+function returningPodNotes(facts: RunFacts, chosen: readonly ClusterNode[]): Note[] {
+  const pods = chosen
+    .flatMap(({ name }) => podsOn(facts, name))
+    .filter((pod) => needsNewPlace(pod) && toleratesCordon(pod))
+  const message = `the run stops if these pods come back to their drained node, because they tolerate the cordon: ${someOf([...new Set(pods.map(ownerName))], MAX_NAMED)}; remove that toleration, or add --force to let them go down with the node`
+  return pods.length === 0 || facts.spec.drain.force ? [] : [note(NodeReason.NodeNotEmpty, message, 'Warning')]
+}
+
+function unreachableNotes(facts: RunFacts, chosen: readonly ClusterNode[]): Note[] {
+  if (facts.profile.endedBy !== 'Command') return []
+  return chosen.filter(isUnreachable).flatMap((member) => {
+    const pods = podsLeftOn(facts, member)
+    const message = `${member.name} is unreachable, so ${someOf(pods)} may still run there: your command must end its machine, because deleting only its Node can start a second copy`
+    return pods.length === 0 ? [] : note(NodeReason.NodeNotEmpty, message, 'Warning')
+  })
 }

@@ -7,6 +7,7 @@ import type { Taint } from '../../../api/builtin/node.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
 import type { Surge } from '../../../api/v1alpha1/replacement-status.ts'
 import { healthyDaemonSets } from '../../placement/daemons.ts'
+import { CORDON_TAINT } from '../../placement/taints.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import { inheritanceOf, lastingTaints } from '../state/inheritance.ts'
 import { isInLedger, type Ledger, replacementRecordOf, surgeOf } from '../state/ledger.ts'
@@ -20,17 +21,23 @@ export function withExpectations(facts: RunFacts, members: readonly ClusterNode[
       if (predecessor === undefined) return replacement
       // If the old node is itself a failed replacement, it passes on what it was meant to inherit, and not the start-up
       // taint that it is stuck with.
-      const { labels, taints } = replacementRecordOf(observed, predecessor) ?? inheritanceOf(predecessor)
-      return { ...replacement, ...(labels && { labels }), ...(taints && { taints }) }
+      const record = replacementRecordOf(observed, predecessor)
+      const { labels, taints } = record ?? inheritanceOf(predecessor)
+      const expected = taints && [...taints, ...(record ? [] : foreignCordonOf([predecessor]))]
+      return { ...replacement, ...(labels && { labels }), ...(expected && { taints: expected }) }
     }),
     surges: surges?.map((surge) =>
-      surge.group === members[0]?.group ? { ...surge, taints: taintsOfGroup(observed, surge) } : surge,
+      surge.group === members[0]?.group ? { ...surge, taints: taintsOfGroup(observed, surge, members) } : surge,
     ),
     daemonSets: daemonSetsBefore(facts, members),
   }
 }
 
-function taintsOfGroup(observed: NodesObserved, surge: Surge): Taint[] {
+/** Returns the cordon's taint if somebody else has cordoned one of these nodes, so that its replacement may be cordoned too. */
+const foreignCordonOf = (members: readonly ClusterNode[]): Taint[] =>
+  members.some(({ node }) => node?.cordon === 'foreign' && node.suspect === undefined) ? [CORDON_TAINT] : []
+
+function taintsOfGroup(observed: NodesObserved, surge: Surge, members: readonly ClusterNode[]): Taint[] {
   const { group } = surge
   // A group that surges by itself already has new nodes before its first batch is stored. The surge is applied here, so
   // that those nodes do not count as established.
@@ -39,6 +46,7 @@ function taintsOfGroup(observed: NodesObserved, surge: Surge): Taint[] {
   const taints = [
     ...(surgeOf(observed, group)?.taints ?? []),
     ...established.flatMap(({ node }) => lastingTaints(node)),
+    ...foreignCordonOf(members.filter((member) => established.includes(member))),
   ]
   return [...new Map(taints.map(({ key, effect }) => [`${key}:${effect}`, { key, effect }])).values()]
 }

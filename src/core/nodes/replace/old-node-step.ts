@@ -2,7 +2,7 @@
  * Plans the next step of a node that is being replaced. The steps are:
  *
  * 1. Annotate the node with its boot ID, cordon it and drain it.
- * 2. Wait for load balancers and, if the replacement already exists, for the evicted pods to be Ready elsewhere.
+ * 2. Wait for load balancers, and for the checks of `before-removal.ts`.
  * 3. Store the intent to terminate, remove the node's etcd member if it has one, and terminate the machine.
  * 4. Delete the Node.
  *
@@ -14,24 +14,20 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { soakProblem } from '../availability/proof/proof.ts'
-import { finalSoakProblem } from '../availability/proof/service-soak.ts'
-import { strandedProblem } from '../availability/recovery.ts'
-import { isRepeat } from '../batches/signals.ts'
 import { etcdUnknown, holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode, EtcdMemberFacts } from '../model.ts'
 import { labelNode } from '../neighbours/node-labels.ts'
-import { drainStep, isAbandoned, timedOut } from '../run/drain-step.ts'
+import { beforeRemoval } from '../run/before-removal.ts'
+import { drainStep, isAbandoned } from '../run/drain-step.ts'
 import { beforeCordon } from '../run/hook-steps.ts'
 import { askProvider } from '../run/machine-step.ts'
 import { markAndCordon, mayStillGoDown } from '../run/node-step.ts'
 import { deleteNode, terminateMachine } from '../run/terminate.ts'
 import { type MachineAction, releaseNode } from '../state/action.ts'
-import { isAlive, notInService, surgeOf } from '../state/ledger.ts'
+import { isAlive, surgeOf } from '../state/ledger.ts'
 import { isHeld } from '../state/node-progress.ts'
-import { ageLimitOf, batchDeadline, type RunFacts } from '../state/run-facts.ts'
+import { ageLimitOf, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
-import { isSpareMember } from '../state/surge.ts'
 
 /**
  * Returns the node of a batch entry, or undefined once it is gone. The machine ID is compared too, because a cloud may
@@ -59,10 +55,10 @@ function nextStep(facts: RunFacts, entry: BatchNode, member: ClusterNode | undef
   // A member that has left etcd cannot rejoin. So its termination is not marked `beforeStop`, and failing preflight
   // checks do not pause it.
   if (hasLeftEtcd && entry.terminateRequestedAt !== undefined) return terminate(facts, on.member, on.machine.id)
-  return {
-    ...(evacuate(facts, entry, member) ?? awaitRecovery(facts, entry, member) ?? retire(facts, entry, on)),
-    beforeStop: true,
-  }
+  const next = evacuate(facts, entry, member) ?? beforeRemoval(facts, entry, member) ?? retire(facts, entry, on)
+  // A cancelled or superseded rotation does not wait for pods that may never be Ready, and returns the drained node instead.
+  const givesUp = next.forPods && next.action === undefined && isAbandoned(facts)
+  return { ...(givesUp ? { step: 'Skipped', change: { withdrawn: true } } : next), beforeStop: true }
 }
 
 function hostsEtcd(facts: RunFacts): boolean {
@@ -84,21 +80,6 @@ function evacuate(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextS
   const drain = drainStep(facts, member)
   const action = labelNode(node, drain === undefined ? 'drained' : 'draining')
   return action === undefined ? drain : { step: 'Draining', action }
-}
-
-/**
- * Returns a step that keeps the drained machine until its pods are Ready elsewhere, so that it can take them back if
- * they fail. A machine that has to go before its replacement can come, as in a batch without surge, does not wait.
- */
-function awaitRecovery(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
-  const canStay = facts.batch?.surge || entry.surplus || isSpareMember(facts, member)
-  if (!canStay || notInService(facts.observed, member) !== undefined) return undefined
-  const isFirstBatch = facts.lock.batches === undefined && !isRepeat(facts, [member])
-  const problem = strandedProblem(facts) ?? soakProblem(facts) ?? (isFirstBatch ? finalSoakProblem(facts) : undefined)
-  if (problem === undefined) return undefined
-  if (isAbandoned(facts)) return { step: 'Skipped', change: { withdrawn: true } }
-  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
-  return { step: 'Draining', waits: `its machine is kept: ${problem.message}`, forPods: true }
 }
 
 function retire(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {

@@ -42,7 +42,7 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
   const steps = batch.nodes.map((entry) => withRefusal(facts, oldNodeStep(facts, entry)))
   const hold = holdOf(facts, batch, steps, supply)
   const views = steps.map((view) => restrain(facts, view, hold, supply))
-  const failure = facts.lock.freeze === undefined ? failureOf(facts, views, supply, hold) : undefined
+  const failure = isStopping(facts) ? undefined : failureOf(facts, views, supply, hold)
   const step = {
     ...(hold ?? { reason: NodeReason.BatchClaimed, message: supply.waits ?? summary(views) }),
     nodes: views.map(nodeOf),
@@ -55,6 +55,9 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
   }
   return { ...step, wakeAt: [batchDeadline(facts), facts.now + POLL_MS], ...advance(facts, views, supply) }
 }
+
+/** Returns true if the rotation has failed or suspects its new nodes, so that the batch only cleans up. */
+const isStopping = ({ lock }: RunFacts): boolean => (lock.freeze ?? lock.suspicion) !== undefined
 
 const isOverdue = (facts: RunFacts): boolean => facts.now >= batchDeadline(facts)
 
@@ -93,9 +96,11 @@ export function belowSize({ observed }: RunFacts, name: string, machines: number
 /** Adjusts the next step of a node whose machine is still up: the node is withdrawn from the batch, or waits while `hold` is set. */
 function restrain(facts: RunFacts, view: StepView, hold: Problem | undefined, supply: Supply): StepView {
   const { entry, member, step } = view
-  if (member === undefined || !isAlive(member) || isStaying(entry) || view.change?.failed) return view
+  // A node is not at fault for a deadline that has passed because its pods fail on a suspect node.
+  const hasFailed = view.change?.failed !== undefined && facts.lock.suspicion === undefined
+  if (member === undefined || !isAlive(member) || isStaying(entry) || hasFailed) return view
   const withdrawn = { entry, member, step, change: { withdrawn: true } }
-  if (!view.beforeStop) return facts.lock.freeze !== undefined && isOverdue(facts) ? withdrawn : view
+  if (!view.beforeStop) return isStopping(facts) && isOverdue(facts) ? withdrawn : view
   if (hasRecovered(facts, entry, member) || mustWithdraw(facts, member, hold)) return withdrawn
   return hold === undefined ? view : held(view, hold, supply)
 }
@@ -110,8 +115,8 @@ const hasRecovered = (facts: RunFacts, entry: BatchNode, member: ClusterNode): b
   !entry.surplus && !facts.batch?.surge && isServing(member) && !differs(facts, member)
 
 function mustWithdraw(facts: RunFacts, member: ClusterNode, hold: Problem | undefined): boolean {
-  const { observed, lock, batch } = facts
-  if (lock.freeze !== undefined || reasonToYield(observed) !== undefined) return true
+  const { observed, batch } = facts
+  if (isStopping(facts) || (reasonToYield(observed) ?? reasonToGiveBack(facts)) !== undefined) return true
   // The reasons below do not withdraw a node while its replacement is being provisioned, because that would leave a
   // half-built machine behind.
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
@@ -121,7 +126,6 @@ function mustWithdraw(facts: RunFacts, member: ClusterNode, hold: Problem | unde
     isFrozenBeforeDrain(facts, member) ||
     isPostponed(facts, member) ||
     missedWindow(facts) ||
-    reasonToGiveBack(facts) !== undefined ||
     (hold !== undefined && isCancelled(observed))
   )
     return true
@@ -187,7 +191,7 @@ function updatedBatch(batch: Batch, views: readonly StepView[], retimed: Batch |
 }
 
 function advance(facts: RunFacts, views: readonly StepView[], supply: Supply): Pick<Step, 'actions' | 'notes'> {
-  const givesUp = facts.lock.freeze !== undefined && isOverdue(facts)
+  const givesUp = isStopping(facts) && isOverdue(facts)
   const open = views.filter(({ done, settled, member }) => !done && !settled && (!givesUp || isAlive(member)))
   if (open.length > 0 || (supply.waits !== undefined && !givesUp))
     return { actions: [...open.flatMap(({ action }) => action ?? []), ...supply.actions] }

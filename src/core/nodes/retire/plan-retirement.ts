@@ -6,21 +6,29 @@
  * With `--replace`, the chosen nodes are only tainted at first, and the next batch waits for a new node.
  */
 
+import { hasReadyCondition } from '../../../api/node-facts.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
-import { awaitJobs } from '../availability/long-jobs.ts'
-import { hasPodsWaitingForBatch } from '../availability/proof/proof.ts'
-import { strandedProblem } from '../availability/recovery.ts'
+import { nodeOf } from '../../placement/future-nodes.ts'
 import { pickBatch } from '../batches/pick-batch.ts'
+import { beforeRemoval, notEmptyProblem } from '../run/before-removal.ts'
 import { cordonChosenNodes } from '../run/chosen-nodes.ts'
-import { timedOut } from '../run/drain-step.ts'
 import { stepOf } from '../run/node-step.ts'
 import { planBatch } from '../run/plan-batch.ts'
-import { claim, IN_PLACE, type Procedure, planNext } from '../run/plan-next.ts'
+import { IN_PLACE, type Procedure, planNext } from '../run/plan-next.ts'
 import { fail } from '../state/outcome.ts'
-import { batchDeadline, isServing, type RunFacts } from '../state/run-facts.ts'
+import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
-import { failStep, type NextStep, type StepView } from '../state/step-view.ts'
-import { notEmptyProblem, runningRetiredNodes, startingSuccessors, strandedDaemons } from './dependents.ts'
+import type { StepView } from '../state/step-view.ts'
+
+/**
+ * Returns the names of the retired nodes that are still Ready. If a current node of the cluster has the same name, it
+ * is a replacement and does not count.
+ */
+const runningRetiredNodes = ({ observed: { retired = [], scheduling }, byName }: RunFacts): string[] =>
+  retired.flatMap(({ name }) => {
+    const node = scheduling && nodeOf(scheduling, name)
+    return node !== undefined && hasReadyCondition(node) && !byName.has(name) ? name : []
+  })
 
 function beforeSuccess(facts: RunFacts): Step | undefined {
   const problem = notEmptyProblem(facts, runningRetiredNodes(facts))
@@ -29,7 +37,7 @@ function beforeSuccess(facts: RunFacts): Step | undefined {
 
 const EMPTYING: Procedure = {
   pick: pickBatch,
-  start: (facts, pick) => cordonChosenNodes(facts) ?? awaitJobs(facts, pick) ?? claim(facts, pick),
+  start: (facts, pick) => cordonChosenNodes(facts) ?? IN_PLACE.start(facts, pick),
   beforeSuccess,
 }
 
@@ -46,23 +54,6 @@ function retirementStepOf(facts: RunFacts, entry: BatchNode): StepView {
     return { entry, member: undefined, step: lastStep, done: true }
   const view = stepOf(facts, entry)
   const { member, action, step } = view
-  // Only a node that is in service waits for its pods to be Ready elsewhere. The pods of a node that is down may be
-  // unable to move until its Node is deleted.
-  const waiting = action?.kind === 'RebootMachine' && member && isServing(member) && awaitDependents(facts, entry)
+  const waiting = action?.kind === 'RebootMachine' && member && beforeRemoval(facts, entry, member)
   return waiting ? { entry, member, ...waiting } : { ...view, step: step === 'Changing' ? lastStep : step }
-}
-
-/**
- * Returns a step that waits until nothing depends on the drained node, or undefined once it may be removed for good.
- * The step fails if pods have come back to the node. It does not wait at all if some pods only fit on the node's
- * replacement, because they cannot become Ready before the node is gone.
- */
-function awaitDependents(facts: RunFacts, { name }: BatchNode): NextStep | undefined {
-  const returned = notEmptyProblem(facts, [name])
-  if (returned !== undefined) return failStep(returned.reason, returned.message)
-  if (hasPodsWaitingForBatch(facts)) return undefined
-  const problem = strandedProblem(facts) ?? startingSuccessors(facts) ?? strandedDaemons(facts)
-  if (problem === undefined) return undefined
-  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
-  return { step: 'Draining', beforeStop: true, waits: problem.message, forPods: true }
 }

@@ -11,6 +11,7 @@ import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { NO_PROOF } from '../availability/proof/proof.ts'
 import { freezeName } from '../state/freeze.ts'
 import { setLock } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
@@ -63,6 +64,8 @@ function resume({ lock, observed, now }: RunFacts): Step {
   const next = omitUndefined<OperationLock>({
     ...rest,
     resumes: resumes + 1,
+    // The suspect machines are replaced next, perhaps from a corrected image, so their successors need a new trial.
+    ...(lock.suspicion && { ...NO_PROOF, suspicion: undefined, changed: undefined, failingSince: undefined }),
     batch: batch && { ...batch, startedAt: formatTimestamp(now) },
   })
   const message = 'the freeze was deleted: resuming with fresh timeouts'

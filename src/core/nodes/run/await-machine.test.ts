@@ -3,7 +3,7 @@ import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import { aMember, type HeldOptions, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import { HELD } from '../../node-jobs/lock-check.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { HookJob } from '../model.ts'
+import type { HookJob } from '../hook-facts.ts'
 
 const APT = 'apt-get (pid 7) holds /var/lib/dpkg/lock'
 const [FREE, LOCKED] = [{ state: 'Succeeded' }, { state: 'Failed', exitCode: HELD, log: APT }] as const

@@ -17,6 +17,7 @@ const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
   CordonNode: NodeReason.Cordoning,
   GuardNode: NodeReason.Cordoning,
   DrainNode: NodeReason.Draining,
+  EvictPod: NodeReason.Draining,
   LabelNode: NodeReason.Draining,
   RemoveEtcdMember: NodeReason.LeavingEtcd,
   TerminateMachine: NodeReason.Terminating,

@@ -8,6 +8,7 @@ import { keptProblem } from '../availability/index.ts'
 import { nodesAwaitingProof, proofProblem } from '../availability/proof/proof.ts'
 import { serviceSoakProblem } from '../availability/proof/service-soak.ts'
 import { dueTrialProblem } from '../availability/proof/trial-pod.ts'
+import { describeIfDown } from '../limits/unreachable.ts'
 import type { ClusterNode, DrainFacts } from '../model.ts'
 import { awaitLoadBalancers } from '../neighbours/guards.ts'
 import { isCancelled, isSuperseded } from '../state/cancellation.ts'
@@ -16,6 +17,7 @@ import { batchDeadline, drainStart, notDoneInTime, type RunFacts } from '../stat
 import { failStep, type NextStep, truncate } from '../state/step-view.ts'
 import { drainOverrides } from './drain-overrides.ts'
 import { afterDrainHooks } from './hook-steps.ts'
+import { keepForReturnedPods } from './returned-pods.ts'
 
 /**
  * How long a drain must have run before a cancellation abandons it. PodDisruptionBudgets block evictions briefly in
@@ -82,7 +84,7 @@ export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | unde
       return afterDrain(facts, member)
     case 'Failed':
       if (isCancelled(facts.observed)) return abandon(drain)
-      return failStep(NodeReason.DrainFailed, `drain: ${detailsOf(drain)}`)
+      return failStep(NodeReason.DrainFailed, `${describeIfDown(facts, member)}drain: ${detailsOf(drain)}`)
     case 'Skipped':
       return skip(`drain: ${detailsOf(drain)}`)
     default: {
@@ -112,6 +114,8 @@ const reasonToStayUp = (facts: RunFacts): Problem | undefined =>
   serviceSoakProblem(facts, 'Drain')
 
 function afterDrain(facts: RunFacts, member: ClusterNode): NextStep | undefined {
+  const returned = keepForReturnedPods(facts, member)
+  if (returned !== undefined) return returned
   const unproven = nodesAwaitingProof(facts).includes(member) ? reasonToStayUp(facts) : undefined
   if (unproven !== undefined) return { step: 'Draining', beforeStop: true, waits: unproven.message, forPods: true }
   const waits = awaitLoadBalancers(facts, member)

@@ -3,6 +3,7 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { heldProblem } from '../availability/blocking-pods.ts'
 import { keptProblem } from '../availability/index.ts'
+import { jobsProblem } from '../availability/long-jobs.ts'
 import { reasonToGiveBack } from '../availability/proof/live-nodes.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { workOf } from '../batches/pick-batch.ts'
@@ -30,8 +31,8 @@ export function givenBack(facts: RunFacts, { entry, member, beforeStop, change }
 }
 
 /**
- * Withdraws a node from the batch if Pending pods need it during a pause, or if its drain is blocked and other nodes
- * can go first. It is uncordoned like a skipped node, but a later batch takes it again.
+ * Withdraws a node from the batch if Pending pods need it during a pause, if a long job has appeared on it, or if its
+ * drain is blocked and other nodes can go first. It is uncordoned like a skipped node, but a later batch takes it again.
  */
 export function withdrawn(facts: RunFacts, { entry, member, beforeStop }: StepView): StepView | undefined {
   const cause = beforeStop && entry.stopRequestedAt === undefined ? whyToWithdraw(facts, member) : undefined
@@ -43,6 +44,8 @@ export function withdrawn(facts: RunFacts, { entry, member, beforeStop }: StepVi
 function whyToWithdraw(facts: RunFacts, member: ClusterNode | undefined): string | undefined {
   const cause = reasonToGiveBack(facts)
   if (cause !== undefined) return `pods wait for it and ${cause}`
+  const jobs = member && jobsProblem(facts, [member])
+  if (jobs !== undefined) return jobs.message
   return member && isBlockedBeforeOthers(facts, member)
     ? 'its drain is blocked, and other nodes can go first'
     : undefined

@@ -5,6 +5,7 @@
  *
  * Progress is read from the Jobs, whose names are derived from the operation, the batch, the node and the hook.
  */
+
 import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
@@ -12,7 +13,8 @@ import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { componentLabels, jobName, NODE_ANNOTATION } from '../../node-jobs/node-pod.ts'
 import { type JobSettings, renderNodeJob } from '../../node-jobs/render-job.ts'
-import type { ClusterNode, HookJob } from '../model.ts'
+import type { HookJob } from '../hook-facts.ts'
+import type { ClusterNode } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import {
   afterNodeHooks,

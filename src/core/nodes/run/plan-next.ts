@@ -25,7 +25,7 @@ import { type BatchSelection, bootIdOf, pickBatch, type Work, workOf } from '../
 import { preflight } from '../batches/preflight.ts'
 import { failingCheck, isRepeat, signalProblems } from '../batches/signals.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
-import { hasDisrupted, hasDisruptedService, tooManyDead } from '../limits/repair.ts'
+import { hasDisruptedService, tooManyDead } from '../limits/repair.ts'
 import { reasonToYield } from '../limits/rival-operation.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
@@ -64,7 +64,13 @@ export interface Procedure {
 export const IN_PLACE: Procedure = {
   pick: pickBatch,
   start: (facts, pick) =>
-    labelling(taintWaitingNodes(facts, pick), 'tainting the nodes that are still to go') ??
+    labelling(
+      taintWaitingNodes(
+        facts,
+        workOf(facts).queue.flatMap(({ candidates }) => candidates),
+      ),
+      'tainting the nodes that are still to go',
+    ) ??
     awaitJobs(facts, pick) ??
     claim(facts, pick),
 }
@@ -138,17 +144,8 @@ function proceed(facts: RunFacts, procedure: Procedure): Step {
 
 function begin(facts: RunFacts, procedure: Procedure, pick: BatchSelection): Step {
   const damage = isAutomatic(facts.observed.operation) ? automaticProblem(facts, pick.members) : undefined
-  const serviceSoak = isRepeat(facts, pick.members) ? undefined : soakBetweenBatches(facts)
+  const serviceSoak = isRepeat(facts, pick.members) ? undefined : serviceSoakProblem(facts, 'Trial')
   return deferred(facts, damage) ?? soaking(facts, serviceSoak) ?? procedure.start(facts, pick)
-}
-
-/**
- * Returns a problem while the service health checks have not yet passed for the soak time. A restart runs this soak
- * after moving one trial pod. A rotation has no trial pod, so its soak comes before the second batch.
- */
-function soakBetweenBatches(facts: RunFacts): Problem | undefined {
-  if (!facts.profile.launchesMachines) return serviceSoakProblem(facts, 'Trial')
-  return facts.lock.batches === 1 && hasDisrupted(facts) ? finalSoakProblem(facts) : undefined
 }
 
 function soaking(facts: RunFacts, serviceSoak: Problem | undefined): Step | undefined {
@@ -194,10 +191,16 @@ function problemsAtEnd(facts: RunFacts): Problem[] {
   return [...(isJudged || returnedNodes(facts).length > 0 ? signalProblems(facts) : []), ...(ofPods ? [ofPods] : [])]
 }
 
+/** The reasons for leaving a node out that make the operation fail, because its machine must not be deleted. */
+const FAILING_LEFT_OUT = [
+  [NodeReason.LocalData, 'kept for their data'],
+  [NodeReason.NodeNotEmpty, 'not emptied'],
+] as const
+
 /**
  * Plans the end of a rollout that has no batch left. It waits while the provider does not list a machine, a node of an
  * earlier run is not back, or a final check does not pass. It then fails if nodes were left out because of their local
- * data, and otherwise succeeds once any remaining soak time is over.
+ * data or pods, and otherwise succeeds once any remaining soak time is over.
  */
 function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step['notes']>): Step {
   const unlisted = unlistedMachines(facts)
@@ -216,11 +219,11 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
   if (pending.length > 0) return wait(facts, pending)
   const done = facts.lock.done ?? 0
   const message = successMessage(facts, leftOut.length)
-  const withData = leftOut.filter(({ reason }) => reason === NodeReason.LocalData)
-  if (withData.length > 0) {
-    const kept = `${message}; kept for their data: ${named(withData)}`
-    return { ...fail(facts, { reason: NodeReason.LocalData, message: kept }), notes }
-  }
+  const [kept] = FAILING_LEFT_OUT.flatMap(([reason, title]) => {
+    const nodes = leftOut.filter((one) => one.reason === reason)
+    return nodes.length === 0 ? [] : { reason, message: `${message}; ${title}: ${named(nodes)}` }
+  })
+  if (kept !== undefined) return { ...fail(facts, kept), notes }
   const upToDate = done === 0 ? [note(NodeReason.UpToDate, message)] : []
   const serviceSoak = hasDisruptedService(facts)
     ? (serviceSoakProblem(facts, 'Trial') ?? finalSoakProblem(facts))

@@ -23,6 +23,7 @@ import { unverifiedNodesAfter } from '../availability/proof/watched-nodes.ts'
 import { damageAfter } from '../availability/records/damage.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { capacityOf, clusterProblem, halfUpgraded } from '../limits/health.ts'
+import { neededLabelsOf } from '../limits/successor-labels.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { unmarkOldNodes } from '../neighbours/node-labels.ts'
 import { type NodeAction, releaseNode } from '../state/action.ts'
@@ -170,6 +171,8 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     failedNodes: failedNodesAfter(facts),
     damage: damageAfter(facts, outcome),
     openBudgets: openBudgetsAfter(facts, outcome),
+    neededLabels:
+      outcome.phase === 'Succeeded' && facts.profile.fate === 'Replaced' ? undefined : neededLabelsOf(facts),
     unprovenNodes: unprovenNodesAfter(facts),
     unverifiedNodes: unverifiedNodesAfter(facts),
     owedHooks: bounded(owedHooks(facts)),

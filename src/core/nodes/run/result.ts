@@ -26,6 +26,7 @@ import { describeLedger, isUnclear, settledLedger } from '../state/ledger.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { named } from '../state/problem.ts'
+import type { Profile } from '../state/profile.ts'
 import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
@@ -80,9 +81,11 @@ function headline(facts: RunFacts, outcome: Outcome): string | undefined {
 }
 
 function missingProof(facts: RunFacts, { phase }: Outcome): string | undefined {
-  const hasChanged = (facts.profile.fate === 'Returns' ? facts.lock.changed : facts.lock.batches) !== undefined
-  return phase === 'Succeeded' && hasChanged && lacksProof(facts)
-    ? `Not proven: no pod that Kobe moved has run on a ${facts.profile.words.target}`
+  const { profile, lock } = facts
+  // Staying nodes have no change of their own, so they need a proof only if pods had to move.
+  const needsProof = profile.fate === 'Removed' ? lock.evicted : (lock.changed ?? (profile.leavesNoPod && lock.batches))
+  return phase === 'Succeeded' && needsProof && lacksProof(facts)
+    ? `Not proven: no pod that Kobe moved has run on a ${profile.words.target}`
     : undefined
 }
 
@@ -236,9 +239,15 @@ function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
 const leftBehind = (facts: RunFacts): string[] =>
   facts.observed.members.flatMap((member) => describeLeft(facts, member))
 
+const UNTIL_MENDED: Readonly<Record<Profile['fate'], string>> = {
+  Returns: 'a repeat has changed it again, or you uncordon it',
+  Replaced: 'the next rotation replaces it, or you uncordon it',
+  Removed: 'you uncordon it',
+}
+
 function describeLeft(facts: RunFacts, member: ClusterNode): string[] {
   const { node, name } = member
-  if (isSuspect(member)) return [`${name}: it stays cordoned until a repeat has changed it again, or you uncordon it`]
+  if (isSuspect(member)) return [`${name}: it stays cordoned until ${UNTIL_MENDED[facts.profile.fate]}`]
   const entry = facts.entries.get(name)
   const held = node !== undefined && isHeld(node)
   if (!held && !(entry !== undefined && isStopped(member))) return []
@@ -260,6 +269,10 @@ const otherInterruptions = (facts: RunFacts): string[] => [
   ...titled('Ended while running', endedJobs(facts)),
   ...titled('Preempted', preemptedWorkloads(facts)),
   ...titled('Uncordoned too early by somebody else', facts.lock.lostCordons?.map(nameWithPods) ?? []),
+  ...titled(
+    'DaemonSet pods that could not be stopped first',
+    facts.lock.unstoppedDaemons?.map(({ name }) => name) ?? [],
+  ),
   ...titled('Not waited for', notAwaited(facts)),
 ]
 

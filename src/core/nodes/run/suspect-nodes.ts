@@ -1,11 +1,11 @@
 /**
- * Finds out whether changed nodes are at fault when the pods that moved to them keep failing. Each stage is derived
+ * Finds out whether the targets are at fault when the pods that moved to them keep failing. Each stage is derived
  * from the pods and from `suspicion` in the operation's lock:
  *
  * 1. The nodes are recorded as suspect.
  * 2. The batch uncordons the nodes that it has only drained.
  * 3. The suspect nodes are cordoned, and their failing pods are evicted.
- * 4. The replacement pods show whether the nodes or the workloads are at fault, and the operation fails.
+ * 4. The replacement pods show whether the nodes or the workloads are at fault, and the operation fails or freezes.
  *
  * A node that takes no pods, or fails its own health check, is cordoned without that test. `test-change.ts` has the
  * test for a failing service check.
@@ -15,7 +15,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { containerStatusesOf } from '../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
-import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock, Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Suspicion, WatchedNode } from '../../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -24,14 +24,13 @@ import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { createdAt, hasCrashedBefore } from '../availability/pod-health.ts'
 import {
-  changedNodes,
   describeUnready,
   failureOnNode,
-  provesChange,
-  unreadyOnChangedNodes,
+  unreadyOnTargets,
   unreadySuccessors,
 } from '../availability/proof/moved-pods.ts'
-import { hasPodsWaitingForBatch, soakMs } from '../availability/proof/proof.ts'
+import { hasPodsNeedingBatch, hasPodsWaitingForBatch, soakMs } from '../availability/proof/proof.ts'
+import { movesPods, testedTargets } from '../availability/proof/targets.ts'
 import { closedNodes, closedProblem, openNodeChecks, returnedNodes } from '../availability/proof/watched-nodes.ts'
 import { shortfall, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nodeNameOf } from '../availability/workloads.ts'
@@ -40,7 +39,6 @@ import { labelling, taintOnly } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { isFailing } from '../state/checks.ts'
-import { fail } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import { recordsThisRestart } from '../state/restart.ts'
@@ -61,6 +59,7 @@ import {
   waitingFor,
 } from './suspicion.ts'
 import { suspectForService, testChange } from './test-change.ts'
+import { giveUp } from './wait.ts'
 
 /**
  * How long pods may fail on changed nodes before the nodes become suspect. It applies while the change is unproven, or
@@ -85,7 +84,7 @@ const BACK_OFF_MS = 240_000
 export function withSuspects(facts: RunFacts, plan: (facts: RunFacts) => Step): Step {
   const { lock, observed } = facts
   const { suspicion, batch, outcome } = lock
-  if (!provesChange(facts) || observed.scheduling === undefined) return plan(facts)
+  if (!movesPods(facts) || observed.scheduling === undefined) return plan(facts)
   if (suspicion === undefined) {
     const planned = plan(facts)
     return (
@@ -112,13 +111,16 @@ const TIMEOUTS: ReadonlySet<string | undefined> = new Set([
   NodeReason.DrainFailed,
 ])
 
-const outcomeOf = ({ actions = [] }: Step): Outcome | undefined =>
-  actions.flatMap((action) => (action.kind === 'SetCluster' && action.status.operation?.outcome) || [])[0]
+const endingOf = (lock: OperationLock | undefined) => lock?.outcome ?? lock?.freeze
+
+/** Returns the outcome or the freeze that the step is about to store. */
+const outcomeOf = ({ actions = [] }: Step): Pick<Outcome, 'reason' | 'message'> | undefined =>
+  actions.flatMap((action) => (action.kind === 'SetCluster' && endingOf(action.status.operation)) || [])[0]
 
 const givesUpOnPods = (planned: Step): boolean => TIMEOUTS.has(outcomeOf(planned)?.reason)
 
 const raiseSuspicion = (facts: RunFacts, planned: Step): Step | undefined =>
-  facts.lock.outcome === undefined
+  (endingOf(facts.lock) ?? facts.lock.scale?.removingSince) === undefined
     ? (suspectForOwnFault(facts, planned) ?? suspectForPods(facts, planned) ?? suspectForService(facts))
     : undefined
 
@@ -155,13 +157,13 @@ function suspectForOwnFault(facts: RunFacts, planned: Step): Step | undefined {
 
 function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   const { lock, batch, now } = facts
-  const { unready, failing } = unreadyOnChangedNodes(facts)
+  const { unready, failing } = unreadyOnTargets(facts)
   // A pod that is unready but not failing counts only if it is at least half of `nodeTimeout` old. A pod that was
   // created just before the deadline has had no time to start.
   const slow = unready.filter((pod) => now - createdAt(pod) >= nodeTimeoutMs(facts) / 2)
   if (givesUpOnPods(planned) || (batch !== undefined && now >= batchDeadline(facts)))
     return [...new Set([...failing, ...slow])]
-  const isUrgent = !lock.proven || hasPodsWaitingForBatch(facts)
+  const isUrgent = !lock.proven || hasPodsNeedingBatch(facts)
   return isUrgent && now >= momentOf(lock.failingSince, now) + PATIENCE_MS ? failing : []
 }
 
@@ -197,8 +199,8 @@ function awaitRecoveryInPlace(facts: RunFacts, suspicion: Suspicion): Step | und
  * if its failing pod fits on an unchanged node, because every changed node would otherwise be cordoned in turn.
  */
 function widened(facts: RunFacts, suspicion: Suspicion): Suspicion {
-  const pods = unreadyOnChangedNodes(facts).failing.filter(
-    (pod) => suspicion.nodes.includes(nodeNameOf(pod)) || fitsOutside(facts, pod, changedNodes(facts)),
+  const pods = unreadyOnTargets(facts).failing.filter(
+    (pod) => suspicion.nodes.includes(nodeNameOf(pod)) || fitsOutside(facts, pod, testedTargets(facts)),
   )
   const nodes = unique([...suspicion.nodes, ...pods.map(nodeNameOf)])
   const movingSince = (nodes.length === suspicion.nodes.length && suspicion.movingSince) || formatTimestamp(facts.now)
@@ -227,7 +229,7 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
   const evictions = (facts.now < since + PATIENCE_MS ? movable : [])
     .filter((pod) => createdAt(pod) < since || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none')
     .map((pod): NodeAction => ({ kind: 'EvictPod', pod: refOfPod(pod) }))
-  const actions = [cordons, taintOnly(facts, changedNodes(facts)), evictions].find(({ length }) => length > 0)
+  const actions = [cordons, taintOnly(facts, testedTargets(facts)), evictions].find(({ length }) => length > 0)
   const message = `moving the pods that fail on ${named(suspicion.nodes)}, to see whether they run elsewhere`
   const waiting = waitingFor(facts, message)
   if (actions !== undefined) return { ...waiting, actions }
@@ -242,7 +244,7 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
 function culpritOf(facts: RunFacts, { controllers, nodes }: Suspicion, isOverdue: boolean): Suspicion['culprit'] {
   const failsElsewhere = (uid: string): boolean =>
     unreadySuccessors(facts, uid)[isOverdue ? 'unready' : 'failing'].some(
-      (pod) => !changedNodes(facts).has(nodeNameOf(pod)),
+      (pod) => !testedTargets(facts).has(nodeNameOf(pod)),
     )
   const isOnItsWay = (uid: string): boolean => {
     const workload = findWorkload(facts, uid)
@@ -283,7 +285,9 @@ function lastWrite(facts: RunFacts, { culprit, raisedBy }: Suspicion, node: Node
 }
 
 function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raisedBy }: Suspicion): Problem {
-  if (culprit === 'Nodes') return { reason: NodeReason.NodeSuspect, message: cause }
+  // A frozen operation has no result yet, whose first line would name the suspect nodes.
+  const headline = facts.profile.freezes ? `Suspect: ${named(nodes)}, kept until the rotation goes on. ` : ''
+  if (culprit === 'Nodes') return { reason: NodeReason.NodeSuspect, message: headline + cause }
   if (raisedBy === 'ServiceCheck') return { reason: NodeReason.HealthCheckFailing, message: cause }
   const pods = controllers.flatMap((uid) => unreadySuccessors(facts, uid).unready)
   const failure = pods.map((pod) => failureOnNode(facts, pod)).find(Boolean)
@@ -298,18 +302,18 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raised
   }
   return {
     reason: failure === undefined ? NodeReason.PodsNotReady : NodeReason.PodsFailing,
-    message: `new pods of ${owners} do not run on ${facts.profile.fate === 'Returns' ? 'unchanged' : 'the chosen'} nodes either (${failure ?? 'not Ready'}), so ${subjectOfDoubt(facts, nodes)} is not the cause`,
+    message: `new pods of ${owners} do not run on ${facts.profile.fate === 'Returns' ? 'unchanged' : 'the old'} nodes either (${failure ?? 'not Ready'}), so ${subjectOfDoubt(facts, nodes)} is not the cause`,
   }
 }
 
 /**
- * Returns the steps that put the suspect nodes in their final state and fail the operation, or undefined once an
- * outcome is stored. If the batch has already failed for another reason, that outcome is kept.
+ * Returns the steps that put the suspect nodes in their final state and fail or freeze the operation, or undefined
+ * once that is stored. If the batch has already failed for another reason, that outcome is kept.
  */
 function conclude(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const problem = problemOf(facts, suspicion)
   const writes = suspectedNodes(facts, suspicion).flatMap((node) => lastWrite(facts, suspicion, node))
   const actions = withoutRefused(facts, writes)
   if (actions.length > 0) return { ...problem, actions }
-  return facts.lock.outcome === undefined ? fail(facts, problem) : undefined
+  return endingOf(facts.lock) === undefined ? giveUp(facts, problem) : undefined
 }

@@ -40,14 +40,18 @@ export const waitingFor = ({ now }: RunFacts, message: string): Step => ({
 export const suspectedNodes = ({ byName }: RunFacts, { nodes }: Suspicion): NodeFacts[] =>
   nodes.flatMap((name) => byName.get(name)?.node ?? [])
 
-export function fitsOutside(
+export function fitsElsewhere(
   { observed: { scheduling } }: RunFacts,
   pod: TrimmedPod,
   excluded: ReadonlySet<string>,
 ): boolean {
   const others = scheduling?.nodes.map(({ metadata }) => metadata.name).filter((name) => !excluded.has(name)) ?? []
-  return scheduling !== undefined && !toleratesCordon(pod) && successorFits(scheduling, pod, others)
+  return scheduling !== undefined && successorFits(scheduling, pod, others)
 }
+
+/** Returns true if cordoning the excluded nodes and evicting the pod would move it to another node. */
+export const fitsOutside = (facts: RunFacts, pod: TrimmedPod, excluded: ReadonlySet<string>): boolean =>
+  !toleratesCordon(pod) && fitsElsewhere(facts, pod, excluded)
 
 /** Cordons the suspect nodes, except those that hold a `pinned` pod. A pinned pod is one that could run nowhere else. */
 export const cordonSuspects = (facts: RunFacts, suspicion: Suspicion, pinned: readonly TrimmedPod[]): NodeAction[] =>

@@ -15,12 +15,8 @@ import { controllerKey, podName, refOfPod } from '../../drain/pod.ts'
 import { createdAt } from '../availability/pod-health.ts'
 import { type PodSet, setsOf } from '../availability/pod-sets.ts'
 import { soakMs } from '../availability/proof/proof.ts'
-import {
-  hasFailedSoaks,
-  hasPassedSoak,
-  movedPodsOnChangedNodes,
-  nodesWithChange,
-} from '../availability/proof/service-soak.ts'
+import { hasFailedSoaks, hasPassedSoak, movedPodsOnTargets } from '../availability/proof/service-soak.ts'
+import { targetNodes } from '../availability/proof/targets.ts'
 import { disturbedWorkloads, shortfall } from '../availability/workload-health.ts'
 import { isReadyPod, nodeNameOf, workloadOfPod } from '../availability/workloads.ts'
 import { taintOnly } from '../neighbours/node-labels.ts'
@@ -39,7 +35,7 @@ import { cordonSuspects, fitsOutside, storeSuspicion, unique, waitingFor } from 
 const TEST_MS = 600_000
 
 export function suspectForService(facts: RunFacts): Step | undefined {
-  const pods = hasFailedSoaks(facts) ? movedPodsOnChangedNodes(facts) : []
+  const pods = hasFailedSoaks(facts) ? movedPodsOnTargets(facts) : []
   if (pods.length === 0) return undefined
   return storeSuspicion(facts, {
     raisedBy: 'ServiceCheck',
@@ -66,8 +62,8 @@ const update = (facts: RunFacts, suspicion: Suspicion): Step => ({ ...storeSuspi
  * its workload is Ready.
  */
 function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
-  const changed = nodesWithChange(facts)
-  const { movable = [], pinned = [] } = Object.groupBy(movedPodsOnChangedNodes(facts), (pod) =>
+  const changed = targetNodes(facts)
+  const { movable = [], pinned = [] } = Object.groupBy(movedPodsOnTargets(facts), (pod) =>
     fitsOutside(facts, pod, changed) ? 'movable' : 'pinned',
   )
   // The replacement of an evicted pod may land on another changed node, which then has to be tested too.
@@ -113,7 +109,7 @@ function judge(facts: RunFacts, suspicion: Suspicion): Step {
   const { cause, nodes, pods = 0 } = suspicion
   const conclude = (culprit: 'Nodes' | 'Workloads', finding: string): Step =>
     update(facts, { ...suspicion, culprit, concluded: true, cause: truncate(`${finding} (${cause})`) })
-  const left = movedPodsOnChangedNodes(facts).length
+  const left = movedPodsOnTargets(facts).length
   const where = named(nodes)
   if (left >= pods)
     return conclude(

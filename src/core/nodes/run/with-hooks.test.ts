@@ -3,7 +3,8 @@ import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import { aMember, type HeldOptions, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { ClusterNode, HookJob } from '../model.ts'
+import type { HookJob } from '../hook-facts.ts'
+import type { ClusterNode } from '../model.ts'
 
 const WORKERS = ['w1', 'w2', 'w3'].map((name) => aMember(name))
 

@@ -14,7 +14,8 @@ import type { Draft } from '../../../api/resource.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
 import type { PodRef } from '../../drain/pod.ts'
-import type { ClusterFacts, Freeze, HookJob, NodeFacts, RotationLabel } from '../model.ts'
+import type { HookJob } from '../hook-facts.ts'
+import type { ClusterFacts, Freeze, NodeFacts, RotationLabel } from '../model.ts'
 import type { MachineFailure, NewMachine, Settings } from '../provider-facts.ts'
 
 interface OfNode {
@@ -80,7 +81,7 @@ export type NodeAction =
    * removes the record of the node's restart, so that the next attempt restarts it again.
    */
   | ({ readonly kind: 'SuspectNode'; readonly change: 'Cordon' | 'Uncordon' | 'Forget' | 'Repeat' } & OfNode)
-  /** Evicts a pod that fails on a node which the change has probably broken. The pod's UID is a precondition. */
+  /** Evicts a pod outside of a drain: from a suspect node, or a DaemonSet's before its machine ends. The pod's UID is a precondition. */
   | { readonly kind: 'EvictPod'; readonly pod: PodRef }
   /** Starts a rolling update of the Deployment, if its resourceVersion is unchanged. */
   | {

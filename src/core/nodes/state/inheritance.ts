@@ -48,7 +48,7 @@ export function inheritanceOf(member: ClusterNode): Inheritance {
 }
 
 /** Returns true if two taints have the same key and effect. Their values may depend on the node's image, so they are not compared. */
-export const sameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
+const sameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
 
 /**
  * Returns the action that adds the inherited labels and taints that a new node lacks, or undefined if it lacks none.

@@ -10,18 +10,19 @@
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
+import type { NodeOperation, NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-status.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { missingDaemons } from '../../placement/daemons.ts'
 import type { ClusterFacts, ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 import type { ScalingGroupFacts, Settings } from '../provider-facts.ts'
 import { lockOf } from './held-cluster.ts'
-import { carryOver, sameTaint } from './inheritance.ts'
+import { barrierId, whyNotInService } from './in-service.ts'
+import { carryOver } from './inheritance.ts'
 import { launchedAtOf } from './out-of-date.ts'
 import { named } from './problem.ts'
 
-export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
+export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster; readonly operation?: NodeOperation }
 
 export const scalingGroupOf = (
   { scalingGroups }: Pick<ClusterFacts, 'scalingGroups'>,
@@ -113,27 +114,21 @@ export function notInService(view: ClusterView, member: ClusterNode): string | u
 }
 
 /**
- * Returns why a replacement node accepts no pods yet, if so: it has an unexpected taint, or lacks a Ready DaemonSet
- * pod. A new node is Ready long before it can run pods, and with a broken network plugin it never can.
+ * Returns why a replacement node accepts no pods yet, if so: it is cordoned, has an unexpected taint, or lacks a Ready
+ * DaemonSet pod. A new node is Ready long before it can run pods, and with a broken network plugin it never can.
  */
 function takesNoPods(view: ClusterView, member: ClusterNode, node: NodeFacts): string | undefined {
   if (!isInLedger(view, member)) return undefined
-  const expected = (replacementRecordOf(view, member) ?? surgeOf(view, member.group))?.taints
-  const repelling = (node.taints ?? []).filter(
-    ({ key, effect }) => effect !== 'PreferNoSchedule' && key !== CORDON_TAINT,
+  const expected = (replacementRecordOf(view, member) ?? surgeOf(view, member.group))?.taints?.map(barrierId)
+  const why = whyNotInService(
+    { ...node, isCordoned: node.cordon === 'foreign' },
+    expected,
+    view.operation?.spec.overrides,
   )
-  const taint = expected && repelling.find((one) => !expected.some((other) => sameTaint(one, other)))
-  if (taint !== undefined)
-    return `it takes no pods: it has the taint ${taint.key}:${taint.effect}, which its predecessor did not have`
+  if (why !== undefined) return `it takes no pods: it ${why}`
   const missing = view.scheduling && missingDaemons(view.scheduling, node.name, view.cluster.status?.daemonSets ?? [])
   return missing?.length ? `it has no Ready pod of DaemonSet ${someOf(missing)}` : undefined
 }
-
-/**
- * The taint of a cordoned node. It is ignored here, because a cordon is somebody's decision, not a defect for which the
- * machine should be replaced.
- */
-const CORDON_TAINT = 'node.kubernetes.io/unschedulable'
 
 function notWorking({ members, etcd }: ClusterFacts, { type, machine, node }: ClusterNode): string | undefined {
   if (machine?.state !== 'Running') return `its machine is ${machine?.state ?? 'gone'}`
@@ -155,9 +150,20 @@ export const replacementRecordOf = (
 export const isInLedger = (view: Pick<ClusterView, 'cluster'>, member: ClusterNode): boolean =>
   replacementRecordOf(view, member) !== undefined || isLaunchedSince(member, surgeOf(view, member.group)?.startedAt)
 
-/** Returns true if an earlier batch created this machine, and it is not in service. */
+/**
+ * Returns true if a replacement is out of service only because somebody has cordoned it. Such a machine is not replaced
+ * again, because the cordon may be a person's decision.
+ */
+export function isCordonedReplacement(view: ClusterView, member: ClusterNode): boolean {
+  const { node } = member
+  if (node?.cordon !== 'foreign' || node.suspect !== undefined || notInService(view, member) === undefined) return false
+  return notInService(view, { ...member, node: { ...node, cordon: 'none' } }) === undefined
+}
+
+/** Returns true if an earlier batch created this machine, and a defect keeps it out of service. */
 export function isFailedReplacement(view: ClusterView, member: ClusterNode): boolean {
   if (!isAlive(member) || !isInLedger(view, member) || notInService(view, member) === undefined) return false
+  if (isCordonedReplacement(view, member)) return false
   const batch = lockOf(view.cluster)?.batch
   const record = replacementRecordOf(view, member)
   if (record === undefined) return !isLaunchedSince(member, batch?.startedAt)

@@ -197,9 +197,12 @@ export const momentOf = (text: string | undefined, otherwise: number): number =>
 export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: string | undefined): number =>
   momentOf(since, facts.now) + nodeTimeoutMs(facts)
 
+/** The longest time that a node's DaemonSet pods get to stop before its machine is ended. */
+export const MAX_DAEMON_STOP_MS = 120_000
+
 /**
- * Returns when the batch times out: `nodeTimeout` after its start, plus the time spent in commands and soaks. The
- * operation's own `drainTimeout` is added too once the drain can begin, because a long one could otherwise never
+ * Returns when the batch times out: `nodeTimeout` after its start, plus the time for commands, soaks and DaemonSet pods
+ * that stop. The operation's own `drainTimeout` is added too once the drain can begin, because a long one could otherwise never
  * expire.
  */
 export function batchDeadline(facts: RunFacts): number {
@@ -209,7 +212,14 @@ export function batchDeadline(facts: RunFacts): number {
     facts.profile.driver === 'CommandLine'
       ? commandTimeMs(facts.observed, momentOf(startedAt, facts.now), facts.now)
       : 0
-  return nodeDeadline(facts, startedAt) + commandMs + soakSeconds * 1000 + (parseDuration(drainTimeout ?? '') ?? 0)
+  const daemonsMs = facts.batch?.nodes.some(({ stoppingDaemons }) => stoppingDaemons) ? MAX_DAEMON_STOP_MS : 0
+  return (
+    nodeDeadline(facts, startedAt) +
+    commandMs +
+    daemonsMs +
+    soakSeconds * 1000 +
+    (parseDuration(drainTimeout ?? '') ?? 0)
+  )
 }
 
 /**

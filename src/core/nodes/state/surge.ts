@@ -19,3 +19,9 @@ export const surges = (facts: RunFacts, members: readonly ClusterNode[]): boolea
     (member) =>
       notInService(facts.observed, member) === undefined && differs(facts, member) && !isSpareMember(facts, member),
   )
+
+/**
+ * Returns true if a pod may stay Pending until its drained node is back or replaced. It may not if the node is removed
+ * or its replacement has already joined, because the end of the batch then adds no room.
+ */
+export const letsPodsWait = ({ profile, batch }: RunFacts): boolean => profile.fate !== 'Removed' && !batch?.surge

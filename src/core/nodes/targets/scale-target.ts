@@ -3,6 +3,7 @@
 import { MAX_BATCH, type NodeGroup, type OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import { describeAlert } from '../limits/health.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { ScalingGroupFacts } from '../provider-facts.ts'
@@ -76,11 +77,12 @@ function shrinkage(
  * Refuses to remove healthy workers from a cluster in the state Alert, unless `repair.unreadyWorkers` is
  * `CountInGroup`. The scale-down would lock the cluster for `nodeTimeout`, and so block its repair.
  */
-function whileUnwell({ cluster }: NodesObserved, leaving: readonly ClusterNode[]): string | undefined {
+function whileUnwell(observed: NodesObserved, leaving: readonly ClusterNode[]): string | undefined {
+  const { cluster } = observed
   const healthy = leaving.filter(isServing)
   if (stateOf(cluster) !== 'Alert' || healthy.length === 0 || cluster.spec.repair?.unreadyWorkers === 'CountInGroup')
     return undefined
-  return `the cluster is Alert, so only workers that are not Ready can be removed, not ${named(healthy)}`
+  return `the cluster is Alert, so only workers that are not Ready can be removed, not ${named(healthy)}${describeAlert(observed)}`
 }
 
 function requestedMembers({ operation, members }: NodesObserved): ClusterNode[] | string {

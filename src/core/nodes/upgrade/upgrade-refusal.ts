@@ -1,6 +1,7 @@
 /** Checks whether an upgrade may start, and returns the objection of the first rule that refuses it. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { describeAlert } from '../limits/health.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import { stateOf } from '../state/held-cluster.ts'
@@ -87,7 +88,7 @@ const RULES: readonly ((question: Question) => Problem | undefined)[] = [
     if (isRecorded || isPartlyUpgraded(members, target)) return undefined
     return refuse(
       NodeReason.StateRefused,
-      `the cluster is Alert and has no upgrade to ${target} to resume: repair it first`,
+      `the cluster is Alert and has no upgrade to ${target} to resume: repair it first${describeAlert(observed)}`,
     )
   },
   function allMachinesRun({ observed }) {

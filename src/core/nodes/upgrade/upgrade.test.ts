@@ -13,7 +13,8 @@ import {
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planManagedCluster } from '../cluster/plan-managed-cluster.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { ClusterNode, HookJob, NodesObserved } from '../model.ts'
+import type { HookJob } from '../hook-facts.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import { compareVersions, comparisonOf, isBehind, sameVersion } from '../state/version.ts'
 
 const [OLD, NEW] = ['v1.33.4', 'v1.34.3']

@@ -87,7 +87,8 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<RunR
   await runner.save()
   const { record } = store
   const cordoned = cordonedNodes(nodes, record)
-  const isUntouched = run.request.mode === 'start' && record.lastBatch === undefined
+  const isUntouched =
+    run.request.mode === 'start' && record.lastBatch === undefined && ended?.reason !== NodeReason.NodeNotEmpty
   const isUnfinished = nodes.some((node) => staysCordoned(node, record) || isSuspectOfRun(node))
   const isFinal = !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
   const unreleased = await releaseNodes(client, nodes, { record, isFinal, now: Date.now() })

@@ -1,6 +1,7 @@
 /** The options of `kobe node maintain`. */
 
 import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
+import { DEFAULT_JOB_TIMEOUT } from '../../../../api/v1alpha1/managed-cluster.ts'
 import type { OptionDefinition } from '../../../define-command.ts'
 import { ALLOW_TAINT_OPTION, OVERRIDE_OPTIONS } from '../../../nodes/override-options.ts'
 import { budgetOptions, SELECTOR_OPTIONS } from '../../../nodes/rollout-options.ts'
@@ -91,6 +92,10 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   {
     flags: '--drain-timeout <duration>',
     description: 'fail a drain after this long (default: 5m, and longer while it makes progress)',
+  },
+  {
+    flags: '--job-timeout <duration>',
+    description: `how long a node waits for its pods with the label kobe.kunobi.ninja/drain=wait-completed, before they are evicted (default: ${DEFAULT_JOB_TIMEOUT})`,
   },
   {
     flags: '--load-balancer-delay <duration>',

@@ -9,6 +9,7 @@ import { delimiter } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
 import { parseDuration } from '../../../../api/duration.ts'
 import { hasReadyCondition } from '../../../../api/node-facts.ts'
+import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
 import { nodesByName } from '../../../../core/maintain/node-changes.ts'
@@ -201,7 +202,8 @@ async function claim(
   const isNew = request.mode === 'start'
   const leftOut = plan.leftOut.map(({ node }) => node)
   requireAccepted(plan)
-  if (isNew && plan.totalNodes === 0) {
+  // A run that cannot empty its only node is stored all the same, so that it can be resumed with --assume-done.
+  if (isNew && plan.totalNodes === 0 && !plan.leftOut.some(({ reason }) => reason === NodeReason.NodeNotEmpty)) {
     if (leftOut.length > 0)
       throw leftOutError(leftOut, plan.leftOut.map(({ node, message }) => `${node}: ${message}`).join('; '))
     return false

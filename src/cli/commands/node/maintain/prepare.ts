@@ -14,7 +14,7 @@ import {
   unfinishedCommands,
 } from '../../../../core/maintain/record.ts'
 import { resumedRecord } from '../../../../core/maintain/resume.ts'
-import { isSubjectOf } from '../../../../core/maintain/retirement-stage.ts'
+import { isSubjectOf, unreachableChosenNodes } from '../../../../core/maintain/retirement-stage.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { sameStatus } from '../../../../core/status-equality.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
@@ -114,13 +114,15 @@ export function recordToResume(
     throw usageError('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
   requireChecksAgain(request, before)
   const open = [...unfinishedCommands(before).map(([name]) => name), ...doubtedNodes(before, nodes)]
-  const stray = [...request.retry.filter((name) => !before.commands.has(name)), ...request.assumeDone].find(
-    (name) => !open.includes(name),
-  )
+  const unreachable = unreachableChosenNodes(before, nodes).map(({ metadata }) => metadata.name)
+  const stray = [
+    ...request.retry.filter((name) => !before.commands.has(name)),
+    ...request.assumeDone.filter((name) => !unreachable.includes(name)),
+  ].find((name) => !open.includes(name))
   if (stray !== undefined)
     throw usageError(
       `${stray} has no unfinished command, and is not suspect`,
-      `nodes that you can name: ${open.join(', ') || 'none'}; --retry also takes a node that is done; one that is still due needs no option`,
+      `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry also takes a node that is done; one that is still due needs no option`,
     )
   const record = resumedRecord(before, nodes, withStoredRetirement(request, before), Date.now())
   if (record.options.retirement) refuseSuspects(record, nodes)

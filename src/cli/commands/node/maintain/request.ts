@@ -190,6 +190,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       askTimeout: durationText(input, 'askTimeout'),
       settleEveryNode: flag('settleEveryNode'),
       drainTimeout: durationText(input, 'drainTimeout'),
+      jobTimeout: durationText(input, 'jobTimeout'),
       settleTime: durationOrZero(input, 'settleTime'),
       loadBalancerDelay: durationOrZero(input, 'loadBalancerDelay'),
       reboots: flag('reboots'),

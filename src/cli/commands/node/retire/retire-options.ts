@@ -17,9 +17,11 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   '--recovery-timeout': `how long to wait for --next-if (default: ${DEFAULT_RECOVERY_TIMEOUT})`,
   '--ask-timeout': `time for each call of --healthy-if and --next-if, and of the check of a playbook's hosts (default: ${ASK_TIMEOUT})`,
   '--soak':
-    'how long the first moved pod must stay Ready before more pods move (default: 1m with --healthy-if, 30s with a command, and otherwise a tenth of the time that it took to start)',
+    'how long the first moved pod must stay Ready before more pods move (default: 1m with --healthy-if, and otherwise 30s)',
   '--node-timeout': `time for a node's pods to be Ready elsewhere, and for its replacement to join (default: ${RUN_DEFAULTS.nodeTimeout})`,
   '--retry': 'with --resume: drain this unfinished or finished node again, and run the command for it; may be repeated',
+  '--assume-done':
+    "with --resume: count this node's command as a success, or this unreachable node as empty because its machine is off; may be repeated",
   '--abort':
     'give up the unfinished run, and return its nodes to service; with --label, --zone or --node, also return nodes that are already retired',
   '--force':

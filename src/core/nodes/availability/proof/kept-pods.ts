@@ -5,7 +5,7 @@ import { belongsToNode } from '../../../drain/pod.ts'
 import type { Problem } from '../../state/problem.ts'
 import { isForced, type RunFacts } from '../../state/run-facts.ts'
 import { isEndpoint, podsOn } from '../workloads.ts'
-import { failingOnChangedNodes } from './moved-pods.ts'
+import { failingOnTargets } from './moved-pods.ts'
 import { nodesAwaitingProof, proofProblem } from './proof.ts'
 import { serviceSoakProblem } from './service-soak.ts'
 
@@ -16,7 +16,7 @@ import { serviceSoakProblem } from './service-soak.ts'
  */
 export function keptForProof(facts: RunFacts): { readonly pod: TrimmedPod; readonly problem: Problem }[] {
   const unproven = isForced(facts) ? undefined : (serviceSoakProblem(facts, 'Trial') ?? proofProblem(facts))
-  const problem = failingOnChangedNodes(facts) ?? unproven
+  const problem = failingOnTargets(facts) ?? unproven
   if (problem === undefined) return []
   return nodesAwaitingProof(facts)
     .flatMap(({ name }) => podsOn(facts, name))

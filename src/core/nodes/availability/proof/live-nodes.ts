@@ -13,7 +13,7 @@ import { named, type Problem } from '../../state/problem.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { hasMembers } from '../members.ts'
 import { findWorkload, isEndpoint, leavingWorkloads, nodeNameOf } from '../workloads.ts'
-import { hasPodsWaitingForBatch, nodesOfProof } from './proof.ts'
+import { hasPodsNeedingBatch, nodesOfProof } from './proof.ts'
 import { closedProblem, lastBatchOf, returnedNodes } from './watched-nodes.ts'
 
 const READING_LASTS_MS = 5_000
@@ -67,7 +67,7 @@ export function silenceProblem(facts: RunFacts): Problem | undefined {
 export function reasonToGiveBack(facts: RunFacts): string | undefined {
   const lost = [...lostNodes(facts).keys()].filter((name) => !facts.observed.leases?.get(name)?.isAfterLoss)
   const cause = lost.length > 0 ? `${named(lost)} may be down` : closedProblem(facts)?.message
-  return cause !== undefined && hasPodsWaitingForBatch(facts) ? cause : undefined
+  return cause !== undefined && hasPodsNeedingBatch(facts) ? cause : undefined
 }
 
 /**

@@ -1,7 +1,8 @@
-/** Reports whether the pods that an operation has moved run on the nodes that it has restarted or upgraded in place. */
+/** Reports whether the pods that an operation has moved run on its targets (`targets.ts`). */
 
 import type { KubeEvent } from '../../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
+import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { plural } from '../../../../base/plural.ts'
@@ -9,59 +10,40 @@ import { someOf } from '../../../../base/some-of.ts'
 import { needsNewPlace } from '../../../drain/filters.ts'
 import { controllerKey, podName } from '../../../drain/pod.ts'
 import { named, type Problem } from '../../state/problem.ts'
-import { completedRestart } from '../../state/restart.ts'
-import { differs, momentOf, type RunFacts } from '../../state/run-facts.ts'
+import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { byController } from '../evicted-pods.ts'
 import { createdAt, failureOf, isUnready } from '../pod-health.ts'
-import { workloadHealth } from '../workload-health.ts'
-import { findWorkload, isNodeDown, nodeNameOf, workloadOfPod } from '../workloads.ts'
+import { countReadyFlapping, workloadHealth } from '../workload-health.ts'
+import {
+  findWorkload,
+  isNodeDown,
+  isReadyPod,
+  nodeNameOf,
+  podsOfController,
+  workloadOfPod,
+  workloadRecords,
+} from '../workloads.ts'
+import { testedTargets } from './targets.ts'
+
+/** Returns the UIDs of the controllers whose pods were moved. */
+export const movedControllers = memoize(
+  (facts: RunFacts): ReadonlySet<string> => new Set([...startedFirst(facts), ...evictedByUid(facts.lock).keys()]),
+)
+
+const evictedByUid = memoize(({ evicted = [] }: OperationLock) => new Map(evicted.map((one) => [one.uid, one])))
 
 /**
- * Returns true if the operation changes nodes in place, so that moved pods can test the change. Operations that replace
- * nodes or scale down only wait for their workloads to be Ready.
+ * Returns how many of a controller's pods may be unready, because they were so before the move. A pod that had failed
+ * repeatedly excuses only itself, so it does not count while it is Ready.
  */
-export const provesChange = ({ profile }: RunFacts): boolean =>
-  profile.endedBy !== 'Provider' && (profile.rollsGroups || profile.changesVersion)
-
-/** Returns true if the operation checks that the nodes which it changes can run pods. */
-export const checksChange = (facts: RunFacts): boolean => provesChange(facts) && facts.requires.readyPods
-
-/**
- * Returns the nodes that have the operation's change, including those that got it from an earlier operation. When nodes
- * are retired, it returns the remaining nodes that have to show that they can run the moved pods.
- */
-export const changedNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
-  if (!checksChange(facts)) return new Set()
-  const { members, cluster } = facts.observed
-  if (facts.profile.fate !== 'Returns') return nodesOnTrial(facts)
-  const unproven = new Set(facts.profile.recordsRestarts ? [] : cluster.status?.unprovenNodes)
-  const earlier = members.filter(
-    (one) => completedRestart(facts, one) || (unproven.has(one.name) && !differs(facts, one)),
-  )
-  return new Set([
-    ...earlier.map(({ name }) => name),
-    ...(facts.lock.suspicion?.nodes ?? []),
-    ...(facts.lock.changed ?? []),
-  ])
-})
-
-export const nodesOnTrial = ({ observed }: RunFacts): Set<string> =>
-  new Set(observed.members.flatMap(({ name, machine }) => (machine?.command?.trialSince === undefined ? [] : name)))
-
-/**
- * Returns true if the pod came to its node after the change. That is always so on a node that was drained and changed
- * in place. A node that remains while others are retired may have older replicas of its own.
- */
-export const isNewOnItsNode = ({ byName }: RunFacts, pod: TrimmedPod): boolean =>
-  createdAt(pod) >= (byName.get(nodeNameOf(pod))?.machine?.command?.trialSince ?? 0)
-
-/** Returns, by the UID of each controller whose pods were moved, how many of its pods were not Ready before the move. */
-export const movedControllers = memoize((facts: RunFacts): ReadonlyMap<string, number> => {
-  const evicted = (facts.lock.evicted ?? []).map(
-    ({ uid, pending = 0, unready = 0 }) => [uid, pending + unready] as const,
-  )
-  return new Map([...[...startedFirst(facts)].map((uid) => [uid, 0] as const), ...evicted])
-})
+export function excusedPods(facts: RunFacts, controller: string): number {
+  const { pending = 0, unready = 0 } = evictedByUid(facts.lock).get(controller) ?? {}
+  const workload = unready === 0 ? undefined : findWorkload(facts, controller)
+  const record = workload && workloadRecords(facts.lock).get(workload.uid)
+  const own = podsOfController(facts, controller)
+  const recovered = countReadyFlapping(record, record?.flappingPods ? own.filter((pod) => isReadyPod(facts, pod)) : [])
+  return pending + Math.max(0, unready - recovered)
+}
 
 /**
  * Returns the UIDs of the new ReplicaSets of Deployments that were restarted instead of evicted. They are tracked
@@ -106,7 +88,7 @@ const unreadyByController = memoize((facts: RunFacts) =>
 /** Returns a controller's newest unready pods on working nodes, leaving out as many as were not Ready before the eviction. */
 export function unreadySuccessors(facts: RunFacts, controller: string): UnreadyPods {
   const pods = (unreadyByController(facts).get(controller) ?? []).toSorted((a, b) => createdAt(a) - createdAt(b))
-  const before = movedControllers(facts).get(controller)
+  const before = excusedPods(facts, controller)
   return { unready: pods.slice(before), failing: pods.filter((pod) => failureOnNode(facts, pod)).slice(before) }
 }
 
@@ -124,8 +106,8 @@ function mayBeDamaged(facts: RunFacts, controller: string): boolean {
  * Returns the moved pods that are not Ready on changed nodes. A controller whose pods also fail on unchanged nodes is
  * left out, because its failures say nothing about the change.
  */
-export const unreadyOnChangedNodes = memoize((facts: RunFacts): UnreadyPods => {
-  const isOnChanged = (pod: TrimmedPod): boolean => changedNodes(facts).has(nodeNameOf(pod))
+export const unreadyOnTargets = memoize((facts: RunFacts): UnreadyPods => {
+  const isOnChanged = (pod: TrimmedPod): boolean => testedTargets(facts).has(nodeNameOf(pod))
   const groups = [...unreadyByController(facts).keys()]
     .flatMap((uid = '') => (mayBeDamaged(facts, uid) ? unreadySuccessors(facts, uid) : []))
     .filter(({ failing }) => failing.every(isOnChanged))
@@ -145,7 +127,7 @@ export function describeUnready(facts: RunFacts, pods: readonly TrimmedPod[]): s
 }
 
 /** Returns a problem while moved pods fail on changed nodes. It keeps the operation from spreading the change to further healthy nodes. */
-export function failingOnChangedNodes(facts: RunFacts): Problem | undefined {
-  const { failing } = unreadyOnChangedNodes(facts)
+export function failingOnTargets(facts: RunFacts): Problem | undefined {
+  const { failing } = unreadyOnTargets(facts)
   return failing.length === 0 ? undefined : { reason: NodeReason.PodsFailing, message: describeUnready(facts, failing) }
 }

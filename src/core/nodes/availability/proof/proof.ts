@@ -1,10 +1,10 @@
 /**
- * Tests an in-place change of nodes before it spreads. The change is proven once a moved pod has stayed Ready on a
- * changed node for the soak time. Until then, each batch proceeds as follows:
+ * Tests the operation's targets (`targets.ts`) before the change spreads or an old machine goes. The change is proven
+ * once a moved pod has stayed Ready on a target for the soak time. Until then, each batch proceeds as follows:
  *
- *   one trial pod is evicted -> its successor gets a node -> it is Ready on a changed node -> the soak ends -> the other pods follow
+ *   one trial pod is evicted -> its successor gets a node -> it is Ready on a target -> the soak ends -> the other pods follow
  *
- * If no pod fits on a changed node, or the successor is scheduled elsewhere, the batch goes on without a proof.
+ * If no pod fits on a target, or the successor is scheduled elsewhere, the batch goes on without a proof.
  */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -18,13 +18,15 @@ import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { needsNewPlace } from '../../../drain/filters.ts'
 import { podName, toleratesCordon } from '../../../drain/pod.ts'
+import { isRolledBack } from '../../limits/repair.ts'
 import type { ClusterNode } from '../../model.ts'
 import { serviceChecks } from '../../state/checks.ts'
 import { isSilent } from '../../state/leases.ts'
+import { isFailedReplacement } from '../../state/ledger.ts'
 import type { Problem } from '../../state/problem.ts'
-import { keepsEmptiedNodes } from '../../state/profile.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { bounded } from '../../state/stored-lists.ts'
+import { letsPodsWait } from '../../state/surge.ts'
 import { isSuspect } from '../../state/suspect.ts'
 import { displacedPods } from '../evicted-pods.ts'
 import { lacksNode } from '../pod-health.ts'
@@ -33,16 +35,10 @@ import { isDamaged } from '../records/damage.ts'
 import { pendingProblem } from '../recovery.ts'
 import { creationRefusal } from '../refusals/refusals.ts'
 import type { WorkloadHealth } from '../workload-health.ts'
-import { disturbedWorkloads, healthOfPod, waitsForBatch, workloadHealth } from '../workload-health.ts'
+import { disturbedWorkloads, healthOfPod, needsBatch, workloadHealth } from '../workload-health.ts'
 import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf, podsOfController } from '../workloads.ts'
-import {
-  changedNodes,
-  checksChange,
-  failingOnChangedNodes,
-  isNewOnItsNode,
-  movedControllers,
-  unreadyOnChangedNodes,
-} from './moved-pods.ts'
+import { failingOnTargets, movedControllers, unreadyOnTargets } from './moved-pods.ts'
+import { checksTargets, inheritsTargets, isNewOnItsNode, testedTargets } from './targets.ts'
 
 /** The default soak time as a fraction of the time that a batch takes. It is small so that the soak adds little to a rollout. */
 const SOAK_SHARE = 0.1
@@ -51,7 +47,7 @@ const MAX_DEFAULT_SOAK_MS = 30_000
 /** The default soak time if there are service checks. It is longer because metrics lag behind the requests that they count. */
 const DEFAULT_SERVICE_SOAK_MS = 60_000
 
-export const defaultSoakMs = (tookMs: number): number => Math.min(MAX_DEFAULT_SOAK_MS, tookMs * SOAK_SHARE)
+const defaultSoakMs = (tookMs: number): number => Math.min(MAX_DEFAULT_SOAK_MS, tookMs * SOAK_SHARE)
 
 const batchMs = ({ lock, now }: RunFacts): number =>
   (momentOf(lock.lastBatchAt, now) - momentOf(lock.startedAt, now)) / (lock.batches ?? 1)
@@ -61,8 +57,8 @@ export function soakMs(facts: RunFacts): number {
   if (pace.canary === 'Off') return 0
   if (pace.soakTime !== undefined) return parseDuration(pace.soakTime) ?? 0
   if (serviceChecks(facts).length > 0) return DEFAULT_SERVICE_SOAK_MS
-  // A retirement with a command gets the longest default soak, because the command may delete the old node, which cannot be undone.
-  return facts.profile.endedBy === 'Command' ? MAX_DEFAULT_SOAK_MS : defaultSoakMs(batchMs(facts))
+  // A node that does not return gets the longest default soak, because the loss of its machine cannot be undone.
+  return facts.profile.fate === 'Returns' ? defaultSoakMs(batchMs(facts)) : MAX_DEFAULT_SOAK_MS
 }
 
 /**
@@ -70,35 +66,41 @@ export function soakMs(facts: RunFacts): number {
  * until this one has changed a node itself, because its change may be a different one.
  */
 export const provingNodes = (facts: RunFacts): ReadonlySet<string> =>
-  facts.lock.changed === undefined ? changedNodes(facts) : new Set(facts.lock.changed)
+  facts.lock.changed === undefined ? testedTargets(facts) : new Set(facts.lock.changed)
 
 /**
- * Returns true while no moved pod has yet proven that the change works. When nodes are retired without replacements,
+ * Returns true while no moved pod has yet proven that the change works. When nodes are removed without replacements,
  * that holds even before there is a node to test, because an autoscaler may add one only once a pod is Pending.
  */
 export const lacksProof = (facts: RunFacts): boolean =>
   !facts.lock.proven &&
   facts.spec.pace.canary !== 'Off' &&
-  (changedNodes(facts).size > 0 || (keepsEmptiedNodes(facts.profile) && checksChange(facts)))
+  (testedTargets(facts).size > 0 || (facts.profile.fate === 'Removed' && checksTargets(facts)))
 
 /**
- * Returns the batch's nodes that must wait until the change is proven. A node whose upgrade has begun does not wait,
- * because it has to finish. Nor does a node that an earlier change may have broken, because this change may repair it.
+ * Returns the batch's nodes that must wait until the change is proven. A node whose upgrade or removal has begun does
+ * not wait, because it has to finish. Nor does a node that an earlier change may have broken, or that is rolled back,
+ * because this change may repair it.
  */
-export const nodesAwaitingProof = (facts: RunFacts): ClusterNode[] =>
-  [...leavingNodes(facts).values()].filter(
-    (member) =>
-      facts.entries.get(member.name)?.upgrade === undefined && !isSuspect(member) && !isDamaged(facts, member),
+export function nodesAwaitingProof(facts: RunFacts): ClusterNode[] {
+  if (facts.lock.scale?.removingSince !== undefined) return []
+  const isMended = (member: ClusterNode): boolean =>
+    isSuspect(member) ||
+    isDamaged(facts, member) ||
+    (facts.profile.launchesMachines && (isRolledBack(facts, member) || isFailedReplacement(facts.observed, member)))
+  return [...leavingNodes(facts).values()].filter(
+    (member) => facts.entries.get(member.name)?.upgrade === undefined && !isMended(member),
   )
+}
 
 /**
  * Returns the moved pods that are Ready on changed nodes. A pod that tolerates the cordon is left out: it may have
  * returned before the change, so it does not show that a new pod can start.
  */
-function readyOnChangedNodes(facts: RunFacts): TrimmedPod[] {
+function readyOnTargets(facts: RunFacts): TrimmedPod[] {
   const nodes = provingNodes(facts)
   if (nodes.size === 0) return []
-  return [...movedControllers(facts).keys()]
+  return [...movedControllers(facts)]
     .flatMap((uid) => podsOfController(facts, uid))
     .filter((pod) => nodes.has(nodeNameOf(pod)) && isReadyPod(facts, pod) && isNewOnItsNode(facts, pod))
     .filter((pod) => needsNewPlace(pod) && !toleratesCordon(pod))
@@ -107,11 +109,11 @@ function readyOnChangedNodes(facts: RunFacts): TrimmedPod[] {
 export const soakingPod = (facts: RunFacts): TrimmedPod | undefined =>
   facts.lock.soakingPod === undefined
     ? undefined
-    : readyOnChangedNodes(facts).find(({ metadata }) => metadata.uid === facts.lock.soakingPod)
+    : readyOnTargets(facts).find(({ metadata }) => metadata.uid === facts.lock.soakingPod)
 
 /** Returns the node of the pod that is about to prove the change by staying Ready, as a list of at most one name. */
 export const nodesOfProof = (facts: RunFacts): string[] =>
-  lacksProof(facts) ? [soakingPod(facts) ?? readyOnChangedNodes(facts)[0] ?? []].flat().map(nodeNameOf) : []
+  lacksProof(facts) ? [soakingPod(facts) ?? readyOnTargets(facts)[0] ?? []].flat().map(nodeNameOf) : []
 
 const NO_SOAK = { soakingPod: undefined, soakUntil: undefined }
 
@@ -141,20 +143,15 @@ export function withChanged(lock: OperationLock, nodes: readonly string[]): Oper
   })
 }
 
-/**
- * Returns the `status.unprovenNodes` to write when the operation ends. A restart stores none, because it records its
- * progress on the Nodes.
- */
+/** Returns the `status.unprovenNodes` to write when the operation ends. */
 export const unprovenNodesAfter = (facts: RunFacts): string[] | undefined =>
-  !facts.profile.recordsRestarts && (lacksProof(facts) || facts.lock.suspicion)
-    ? bounded([...changedNodes(facts)])
-    : undefined
+  inheritsTargets(facts) && (lacksProof(facts) || facts.lock.suspicion) ? bounded([...testedTargets(facts)]) : undefined
 
 /** Returns the lock with the progress of the soak, and with the time since which moved pods have been failing on changed nodes. */
 export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
-  if (!checksChange(facts) || lock.suspicion !== undefined) return lock
+  if (!checksTargets(facts) || lock.suspicion !== undefined) return lock
   const next = lock.proven ? lock : withSoak(facts, lock)
-  const { unready, failing } = unreadyOnChangedNodes(facts)
+  const { unready, failing } = unreadyOnTargets(facts)
   // `failingSince` is kept while pods are unready or soaking, because a pod in a crash loop is Ready now and then,
   // which must not restart the timer.
   const isInDoubt = unready.length > 0 || next.soakingPod !== undefined
@@ -181,13 +178,13 @@ const isSoakingPodDeleted = ({ lock, observed: { scheduling } }: RunFacts): bool
   scheduling?.pods.every(({ metadata }) => metadata.uid !== lock.soakingPod || metadata.deletionTimestamp) === true
 
 const mayAcceptProof = (facts: RunFacts, { serviceSoak }: OperationLock, pod: TrimmedPod): boolean =>
-  failingOnChangedNodes(facts) === undefined &&
+  failingOnTargets(facts) === undefined &&
   !isSilent(facts, nodeNameOf(pod)) &&
   (serviceChecks(facts).length === 0 || (serviceSoak?.stage === 'Trial' && serviceSoak.passed === true))
 
 function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   const soaking = soakingPod(facts)
-  const pod = soaking ?? readyOnChangedNodes(facts)[0]
+  const pod = soaking ?? readyOnTargets(facts)[0]
   const goesOn = soaking !== undefined || isSoakingPodDeleted(facts)
   if (pod === undefined) return goesOn ? lock : omitUndefined<OperationLock>({ ...lock, ...NO_SOAK })
   const until = goesOn ? momentOf(lock.soakUntil, 0) : facts.now + soakMs(facts)
@@ -238,20 +235,21 @@ export function soakProblem(facts: RunFacts): Problem | undefined {
   return { reason: NodeReason.Baking, message: `${what} must stay Ready until ${formatTimestamp(until)}` }
 }
 
-/**
- * Returns true if replacements of evicted pods can be scheduled only when the batch ends. The moved pods that should
- * prove the change may depend on these replacements, so the proof might never come.
- */
-export const hasPodsWaitingForBatch = memoize((facts: RunFacts): boolean => {
+/** Returns true if replacements of evicted pods fit on no node now, but would fit on the batch's nodes. */
+export const hasPodsNeedingBatch = memoize((facts: RunFacts): boolean => {
   const mayAwaitPredecessor = (pod: TrimmedPod): boolean => {
     const health = healthOfPod(facts, pod)
     return health !== undefined && health.workload.uid === facts.batch?.trial?.workload && health.terminating.length > 0
   }
   const unschedulable = displacedPods(facts).filter((pod) => podState(facts, pod).kind === 'Unschedulable')
-  return (
-    facts.batch !== undefined && unschedulable.some((pod) => !mayAwaitPredecessor(pod) && waitsForBatch(facts, pod))
-  )
+  return facts.batch !== undefined && unschedulable.some((pod) => !mayAwaitPredecessor(pod) && needsBatch(facts, pod))
 })
+
+/**
+ * Returns true if replacements of evicted pods can be scheduled only when the batch ends. The moved pods that should
+ * prove the change may depend on these replacements, so the proof might never come.
+ */
+export const hasPodsWaitingForBatch = (facts: RunFacts): boolean => letsPodsWait(facts) && hasPodsNeedingBatch(facts)
 
 /** Returns the pod that the batch evicts first to test the changed nodes, or undefined once it has been evicted or the change is proven. */
 export function pendingTrial(facts: RunFacts): TrimmedPod | undefined {
@@ -268,7 +266,7 @@ function unplacedProblem(facts: RunFacts, workloads: readonly WorkloadHealth[]):
       !creationRefusal(facts, workload) &&
       (uncreated > 0 ||
         unready.some((pod) =>
-          terminating.length > 0 || keepsEmptiedNodes(facts.profile)
+          terminating.length > 0 || facts.profile.fate === 'Removed'
             ? lacksNode(pod)
             : podState(facts, pod).kind === 'Pending',
         )),
@@ -276,7 +274,7 @@ function unplacedProblem(facts: RunFacts, workloads: readonly WorkloadHealth[]):
   const message = `a pod of ${open?.workload.name} moves first, to show that a ${facts.profile.words.target} runs pods`
   return (
     open &&
-    ((keepsEmptiedNodes(facts.profile) && pendingProblem(facts)) || { reason: NodeReason.PodsNotReady, message })
+    ((facts.profile.fate === 'Removed' && pendingProblem(facts)) || { reason: NodeReason.PodsNotReady, message })
   )
 }
 
@@ -291,9 +289,9 @@ function triedWorkloads(facts: RunFacts): WorkloadHealth[] {
  * caller is about to evict the batch's pods, and true when it is about to take the drained nodes down.
  */
 export function proofProblem(facts: RunFacts, isDrained = false): Problem | undefined {
-  const failing = failingOnChangedNodes(facts)
+  const failing = failingOnTargets(facts)
   if (failing !== undefined || !lacksProof(facts) || hasPodsWaitingForBatch(facts)) return failing
-  const pod = unreadyOnChangedNodes(facts).unready[0] ?? readyOnChangedNodes(facts)[0]
+  const pod = unreadyOnTargets(facts).unready[0] ?? readyOnTargets(facts)[0]
   if (pod === undefined) return unplacedProblem(facts, isDrained ? disturbedWorkloads(facts) : triedWorkloads(facts))
   const message = `${podName(pod)} has yet to show that the ${facts.profile.words.target} ${nodeNameOf(pod)} runs pods`
   return soakProblem(facts) ?? { reason: NodeReason.PodsNotReady, message }

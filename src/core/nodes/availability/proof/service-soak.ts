@@ -4,7 +4,7 @@
  *
  *   Trial     while the first moved pod soaks on a changed node
  *   Drain     after the rest of that drain, before the drained nodes go down
- *   the end   after the last node; a replacement or scale-down also soaks before it terminates its first machines
+ *   the end   after the last node, except in a scale-down, whose nodes all go at once
  *
  * A soak begins once the evicted workloads are Ready. Until then a failure means nothing, because Kobe may have evicted
  * Prometheus itself. Failures in the first two soaks are counted, because one bad replica among many makes a check fail
@@ -15,7 +15,6 @@ import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
-import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { needsNewPlace } from '../../../drain/filters.ts'
 import type { HealthFacts } from '../../model.ts'
@@ -26,8 +25,9 @@ import { POLL_MS } from '../../state/step.ts'
 import { truncate } from '../../state/step-view.ts'
 import { strandedProblem } from '../recovery.ts'
 import { isLive, nodeNameOf, podsOfController, workloadOfPod } from '../workloads.ts'
-import { changedNodes, isNewOnItsNode, movedControllers, nodesOnTrial, provesChange } from './moved-pods.ts'
+import { movedControllers } from './moved-pods.ts'
 import { hasPodsWaitingForBatch, nodesAwaitingProof, soakMs } from './proof.ts'
+import { isNewOnItsNode, targetNodes } from './targets.ts'
 
 type ServiceSoak = NonNullable<OperationLock['serviceSoak']>
 
@@ -43,32 +43,21 @@ const FAILURE_SPACING_MS = 4_000
  */
 const MAX_EXTRA_SOAKS = 8
 
-/**
- * Returns the nodes that have the operation's change. Unlike `changedNodes`, it also returns them under
- * `allowPendingPods`, which turns off the test with moved pods but not the service checks.
- */
-export const nodesWithChange = memoize(
-  (facts: RunFacts): ReadonlySet<string> =>
-    facts.profile.fate !== 'Returns'
-      ? nodesOnTrial(facts)
-      : new Set([...changedNodes(facts), ...(facts.lock.changed ?? [])]),
-)
-
-export const movedPodsOnChangedNodes = (facts: RunFacts): TrimmedPod[] =>
-  [...movedControllers(facts).keys()]
+export const movedPodsOnTargets = (facts: RunFacts): TrimmedPod[] =>
+  [...movedControllers(facts)]
     .flatMap((uid) => podsOfController(facts, uid))
-    .filter((pod) => nodesWithChange(facts).has(nodeNameOf(pod)) && isLive(pod) && isNewOnItsNode(facts, pod))
+    .filter((pod) => targetNodes(facts).has(nodeNameOf(pod)) && isLive(pod) && isNewOnItsNode(facts, pod))
     .filter((pod) => needsNewPlace(pod) && workloadOfPod(facts, pod) !== undefined)
 
 const hasServiceSoak = (facts: RunFacts): boolean => serviceChecks(facts).length > 0 && facts.spec.pace.canary !== 'Off'
 
 function dueStage(facts: RunFacts): ServiceSoak['stage'] | undefined {
   const { serviceProven, soakingPod, batches = 0 } = facts.lock
-  if (serviceProven || !hasServiceSoak(facts) || !provesChange(facts)) return undefined
+  if (serviceProven || !hasServiceSoak(facts)) return undefined
   if (soakingPod !== undefined) return 'Trial'
-  if (nodesWithChange(facts).size === 0 || nodesAwaitingProof(facts).length === 0) return undefined
+  if (targetNodes(facts).size === 0 || nodesAwaitingProof(facts).length === 0) return undefined
   // Once two batches are complete, another soak is useful only if a moved pod has reached a changed node.
-  return batches <= 1 || movedPodsOnChangedNodes(facts).length > 0 ? 'Drain' : undefined
+  return batches <= 1 || movedPodsOnTargets(facts).length > 0 ? 'Drain' : undefined
 }
 
 const streaksOf = (facts: RunFacts): HealthFacts['streak'][] =>
@@ -128,7 +117,7 @@ function withStart(facts: RunFacts, lock: OperationLock, stage: ServiceSoak['sta
 }
 
 function withPassedSoak(facts: RunFacts, lock: OperationLock, soak: ServiceSoak): OperationLock {
-  const isFinal = soak.stage === 'Drain' && (lock.proven || movedPodsOnChangedNodes(facts).length > 0)
+  const isFinal = soak.stage === 'Drain' && (lock.proven || movedPodsOnTargets(facts).length > 0)
   return isFinal
     ? omitUndefined<OperationLock>({ ...lock, serviceProven: true, serviceSoak: undefined, serviceFailures: undefined })
     : { ...lock, serviceSoak: { ...soak, passed: true } }

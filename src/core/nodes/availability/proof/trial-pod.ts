@@ -8,7 +8,6 @@ import type { BlockCause } from '../../../drain/model.ts'
 import { isCritical, podName, toleratesCordon } from '../../../drain/pod.ts'
 import { successorFits } from '../../../placement/successor-fits.ts'
 import type { Problem } from '../../state/problem.ts'
-import { keepsEmptiedNodes } from '../../state/profile.ts'
 import { isForced, type RunFacts } from '../../state/run-facts.ts'
 import { keptPods } from '../index.ts'
 import { hasMembers } from '../members.ts'
@@ -68,8 +67,8 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const chosen =
     candidates.find(({ pod }) => pod === pending) ??
     candidates.find(({ pod }) => successorFits(scheduling, pod, to)) ??
-    // When nodes are retired without replacements, a pod that fits nowhere is acceptable, because an autoscaler is expected to add a node.
-    (keepsEmptiedNodes(facts.profile) ? candidates[0] : undefined)
+    // When nodes are removed without replacements, a pod that fits nowhere is acceptable, because an autoscaler is expected to add a node.
+    (facts.profile.fate === 'Removed' ? candidates[0] : undefined)
   return chosen && { pod: chosen.pod.metadata.uid, workload: chosen.workload.uid }
 }
 

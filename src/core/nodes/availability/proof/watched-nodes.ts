@@ -1,77 +1,40 @@
 /**
- * Watches nodes that were changed in place until they accept pods again and pass their per-node health checks. A node's
- * taints are stored when its batch begins, so that the taints which the change adds can be told from the others.
+ * Watches changed and new nodes until they accept pods and pass their per-node health checks. A node's taints are stored
+ * when its batch begins, or when a new node goes into service, so that later taints can be told from them.
  */
 
-import type { Taint } from '../../../../api/builtin/node.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
-import { MAX_RECORDED } from '../../../../api/v1alpha1/availability-status.ts'
+import { MAX_EVICTED, MAX_RECORDED } from '../../../../api/v1alpha1/availability-status.ts'
 import type { NodeHealthCheck } from '../../../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster } from '../../../../api/v1alpha1/managed-cluster.ts'
 import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { MAX_TAINTS, type WatchedNode } from '../../../../api/v1alpha1/proof-status.ts'
-import { GROUP } from '../../../../api/v1alpha1/resources.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { someOf } from '../../../../base/some-of.ts'
-import type { ClusterNode, HealthFacts, NodeFacts } from '../../model.ts'
+import type { ClusterNode, HealthFacts } from '../../model.ts'
 import { activeChecks, nodeChecks, resultOfCheck } from '../../state/checks.ts'
+import type { Barrier } from '../../state/in-service.ts'
+import { barrierId, barrierIdsOf, barriersOf } from '../../state/in-service.ts'
 import { allowedTaintKeys, overridesOf } from '../../state/overrides.ts'
 import { named, type Problem } from '../../state/problem.ts'
 import { completedRestart } from '../../state/restart.ts'
 import { differs, isServing, momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { bounded } from '../../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../../state/suspect.ts'
-import { changedNodes, provesChange } from './moved-pods.ts'
 import { lacksProof } from './proof.ts'
+import { testedTargets } from './targets.ts'
 
 /** The maximum number of healthy nodes from earlier batches that stay watched until a moved pod has proven the change. */
 const MAX_EARLIER_NODES = 50
-
-/** The taint that Kubernetes sets for each node condition, a moment after the condition appears. */
-const TAINT_OF_CONDITION: Readonly<Record<string, string>> = {
-  NetworkUnavailable: 'node.kubernetes.io/network-unavailable',
-  MemoryPressure: 'node.kubernetes.io/memory-pressure',
-  DiskPressure: 'node.kubernetes.io/disk-pressure',
-  PIDPressure: 'node.kubernetes.io/pid-pressure',
-}
-
-/**
- * Matches the taints that are not blamed on a change: the cordon, and those with which autoscalers and termination
- * handlers announce that they will remove a node.
- */
-const UNRELATED_TAINT =
-  /^node\.kubernetes\.io\/unschedulable$|(Of|By)ClusterAutoscaler$|^karpenter\.sh\/disrupt(ed|ion)$|^aws-node-termination-handler\/|^cloud\.google\.com\/impending-node-termination$/
-
-interface Barrier extends Taint {
-  /** The node condition from which this taint is inferred, if any. */
-  readonly condition?: string
-}
-
-const idOf = ({ key, effect }: Barrier): string => `${key}:${effect}`
-
-/** Returns the taints and conditions that keep new pods away from the node. */
-function barriersOf({ taints = [], conditions = [] }: Pick<NodeFacts, 'taints' | 'conditions'>): Barrier[] {
-  const ofConditions = conditions.flatMap(({ type, status }): Barrier[] => {
-    const key = TAINT_OF_CONDITION[type]
-    return key !== undefined && status === 'True' ? [{ key, effect: 'NoSchedule', condition: type }] : []
-  })
-  const repelling = taints.filter(
-    ({ key, effect }) => effect !== 'PreferNoSchedule' && !UNRELATED_TAINT.test(key) && !key.startsWith(`${GROUP}/`),
-  )
-  return [...new Map([...repelling, ...ofConditions].map((one) => [idOf(one), one])).values()]
-}
-
-/** Returns the taints and conditions that keep new pods off the node, in the stored form `key:effect`. */
-export const barrierIdsOf = (node: Pick<NodeFacts, 'taints' | 'conditions'>): string[] => barriersOf(node).map(idOf)
 
 function newBarriers(facts: RunFacts, { name, taints = [] }: WatchedNode): Barrier[] {
   const node = facts.byName.get(name)?.node
   // A node that is not Ready is ignored here, because the rules for nodes that are down already pause the operation.
   if (!node?.ready || !facts.requires.readyPods) return []
   const allowed = allowedTaintKeys(overridesOf(facts.observed))
-  return barriersOf(node).filter((one) => !taints.includes(idOf(one)) && !allowed.includes(one.key))
+  return barriersOf(node).filter((one) => !taints.includes(barrierId(one)) && !allowed.includes(one.key))
 }
 
 /**
@@ -89,7 +52,7 @@ export const returnedNodes = memoize((facts: RunFacts): WatchedNode[] =>
     const isInherited = facts.lock.watched === undefined && !facts.profile.recordsRestarts && !differs(facts, member)
     return (
       facts.lock.changed?.includes(name) ||
-      changedNodes(facts).has(name) ||
+      testedTargets(facts).has(name) ||
       completedRestart(facts, member) ||
       isInherited
     )
@@ -109,10 +72,12 @@ export const closedNodes = (facts: RunFacts): WatchedNode[] =>
 export function closedProblem(facts: RunFacts): Problem | undefined {
   const closed = closedNodes(facts)
   const barriers = [
-    ...new Map(closed.flatMap((one) => newBarriers(facts, one)).map((one) => [idOf(one), one])).values(),
+    ...new Map(closed.flatMap((one) => newBarriers(facts, one)).map((one) => [barrierId(one), one])).values(),
   ]
   if (barriers[0] === undefined) return undefined
-  const causes = barriers.map((one) => (one.condition ? `the condition ${one.condition}` : `the taint ${idOf(one)}`))
+  const causes = barriers.map((one) =>
+    one.condition ? `the condition ${one.condition}` : `the taint ${barrierId(one)}`,
+  )
   const advice = barriers[0].condition ? '' : ` (if that is intended, add --allow-taint ${barriers[0].key})`
   const message = `${named(closed)} ${closed.length === 1 ? 'takes' : 'take'} no pods since the change, because of ${someOf(causes)}${advice}`
   return { reason: NodeReason.NodeTakesNoPods, message }
@@ -155,10 +120,11 @@ function stillWatched(facts: RunFacts, stored: readonly WatchedNode[]): WatchedN
 
 /** Returns `status.operation.watched` for a new batch of these nodes, which records their taints before the change. */
 export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): WatchedNode[] | undefined {
-  if (!provesChange(facts)) return undefined
+  const { fate } = facts.profile
+  if (fate === 'Removed') return undefined
   const stored = watchedIn(facts.lock, facts.observed.cluster)
   const earlier = stillWatched(facts, stored).filter(({ name }) => !members.some((member) => member.name === name))
-  const claimed = members.flatMap((member) => {
+  const claimed = (fate === 'Returns' ? members : []).flatMap((member) => {
     const { name, node } = member
     if (node === undefined) return []
     const previous = isUnsettled(member) ? stored.find((one) => one.name === name) : undefined
@@ -166,6 +132,16 @@ export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): W
     return omitUndefined<WatchedNode>({ name, claimedAt: formatTimestamp(facts.now), taints })
   })
   return [...earlier.slice(-MAX_RECORDED), ...claimed]
+}
+
+/** Returns the `status.operation.watched` with these replacements, which have just gone into service with the taints that they may have. */
+export function watchedWithNew({ lock, batch, observed }: RunFacts, members: readonly ClusterNode[]): WatchedNode[] {
+  const earlier = watchedIn(lock, observed.cluster).filter(({ name }) => !members.some((one) => one.name === name))
+  const claimedAt = batch?.startedAt ?? lock.startedAt
+  const added = members.map(({ name, node = {} }) =>
+    omitUndefined<WatchedNode>({ name, claimedAt, taints: bounded(barrierIdsOf(node), MAX_TAINTS) }),
+  )
+  return [...earlier, ...added].slice(-MAX_EVICTED)
 }
 
 /** Returns the `status.unverifiedNodes` to write when the operation ends. */

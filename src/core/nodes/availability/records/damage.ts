@@ -181,7 +181,8 @@ export const automaticProblem = (facts: RunFacts, going: readonly ClusterNode[])
  */
 function suspectProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   const isRepair = (member: ClusterNode): boolean =>
-    notInService(facts.observed, member) !== undefined || (isSuspect(member) && differs(facts, member))
+    notInService(facts.observed, member) !== undefined ||
+    (isSuspect(member) && (facts.profile.launchesMachines || differs(facts, member)))
   const suspects = going.every(isRepair) ? [] : facts.observed.members.filter(isSuspect)
   if (suspects.length === 0) return undefined
   const message = `an earlier change has probably broken ${named(suspects)}: repair that and start a rollout yourself, or use \`kubectl uncordon\``

@@ -3,62 +3,44 @@
  * they survive a crash of the operator.
  */
 
-import type { Service } from '../../../../api/builtin/core.ts'
-import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
-import {
-  MAX_EVICTED,
-  MAX_RECORDED,
-  MAX_SERVICES,
-  type WorkloadRecord,
-} from '../../../../api/v1alpha1/availability-status.ts'
+import { MAX_EVICTED, MAX_RECORDED, type WorkloadRecord } from '../../../../api/v1alpha1/availability-status.ts'
 import type { Batch } from '../../../../api/v1alpha1/batch-status.ts'
 import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { ownerName } from '../../../drain/pod.ts'
-import { servicesOf } from '../../../drain/services.ts'
 import { servedClaims } from '../../../drain/successors.ts'
-import type { SchedulingFacts } from '../../../placement/model.ts'
 import { sameStatus } from '../../../status-equality.ts'
 import { isDead } from '../../limits/repair.ts'
+import { neededLabelsWith } from '../../limits/successor-labels.ts'
 import type { ClusterNode } from '../../model.ts'
 import { setLock } from '../../state/held-cluster.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS, type Step } from '../../state/step.ts'
+import { truncate } from '../../state/step-view.ts'
 import { bounded, merged, withLatest } from '../../state/stored-lists.ts'
 import { openBudgetsWith } from '../closed-budgets.ts'
 import { daemonsWith } from '../daemons.ts'
-import { controllerRecords, newVictims } from '../evicted-pods.ts'
-import { awaitsSuccessors, isKeptNow } from '../index.ts'
-import { primaryServices } from '../members.ts'
-import { isFlapping } from '../pod-health.ts'
+import { newVictims } from '../evicted-pods.ts'
+import { awaitsSuccessors } from '../index.ts'
 import { keptForProof } from '../proof/kept-pods.ts'
-import { provesChange } from '../proof/moved-pods.ts'
-import { defaultSoakMs, soakEndsAt, soakProblem, withProof } from '../proof/proof.ts'
+import { soakEndsAt, soakProblem, withChanged, withProof } from '../proof/proof.ts'
 import { withServiceSoak } from '../proof/service-soak.ts'
+import { newReplacements } from '../proof/targets.ts'
 import { dueTrialProblem, trialPodOf } from '../proof/trial-pod.ts'
-import { watchedWith } from '../proof/watched-nodes.ts'
-import { strandedProblem } from '../recovery.ts'
-import { hasSickPod } from '../sick-workloads.ts'
+import { watchedWith, watchedWithNew } from '../proof/watched-nodes.ts'
 import { newRestarts, restartActions, restartNotes } from '../start-first.ts'
-import { podWebhooks } from '../webhooks.ts'
 import { shortfall, workloadHealth } from '../workload-health.ts'
 import {
   findWorkload,
-  isLive,
   isRevised,
-  leavingControllers,
   leavingNodes,
-  leavingWorkloads,
-  nodeNameOf,
   podsOn,
   unreadableWorkloads,
-  type Workload,
   workloadNamed,
   workloadOfPod,
-  workloadRecords,
-  workloadsBehind,
 } from '../workloads.ts'
+import { baselineOf, baselines, mayLosePod } from './baselines.ts'
 import { gapTotals } from './gap-totals.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
 
@@ -72,7 +54,9 @@ export function withRecords(facts: RunFacts, step: Step): Step {
   const { actions = [], notes = [], wakeAt = [] } = step
   const evicts = actions.some(({ kind }) => kind === 'DrainNode')
   const { lock: updated, dueAt } =
-    withVictims(facts) ?? withRecoveries(facts, withProof(facts, withServiceSoak(facts, currentRecords(facts, evicts))))
+    withVictims(facts) ??
+    withNewTargets(facts) ??
+    withRecoveries(facts, withProof(facts, withServiceSoak(facts, currentRecords(facts, evicts))))
   if (!sameStatus(lock, updated)) {
     // The step's own status write is postponed, so its notes are dropped. They would announce that write too early.
     const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
@@ -93,11 +77,19 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
     workloads: lock.workloads?.map((record) => withShortage(facts, record)),
     ...(evicts && baselines(facts)),
     interrupted: bounded(merged(unfinishedJobs(facts), evicts ? jobsToEnd(facts) : [])),
+    unstoppedDaemons: bounded(merged(lock.unstoppedDaemons ?? [], refusedDaemons(facts))),
     gaps: bounded(gapTotals(facts)),
-    soakUntil: lock.soakUntil ?? soakEnd(facts),
     batch: lock.batch && batchRecords(facts, lock.batch, evicts),
   })
 }
+
+const refusedDaemons = ({ batch, observed }: RunFacts): { uid: string; name: string }[] =>
+  (batch?.nodes ?? [])
+    .flatMap(({ stoppingDaemons }) => stoppingDaemons?.pods ?? [])
+    .flatMap((uid) => {
+      const refusal = observed.refusedEvictions?.get(uid)
+      return refusal === undefined ? [] : { uid, name: truncate(refusal) }
+    })
 
 /**
  * Records when a workload that had recovered lost Ready pods again. Each write postpones a step, so this is done only
@@ -108,94 +100,6 @@ function withShortage(facts: RunFacts, record: WorkloadRecord): WorkloadRecord {
   const workload = facts.lock.holdSince === undefined ? undefined : findWorkload(facts, record.uid)
   const shortage = workload && workloadHealth(facts, workload).shortage
   return omitUndefined<WorkloadRecord>({ ...record, shortSince: shortage && formatTimestamp(shortage.since) })
-}
-
-/**
- * Counts the pods that were already crashing repeatedly before the eviction. The count is taken only once, because
- * later failures may be caused by the operation. Pods on a node that an earlier operation has probably broken do not
- * count, so their workload has to get them back.
- */
-function flappingPods(facts: RunFacts, { pods }: Workload, record: WorkloadRecord | undefined): number {
-  if (record !== undefined) return record.flapping ?? 0
-  const isOnSuspectNode = (pod: TrimmedPod): boolean => facts.byName.get(nodeNameOf(pod))?.node?.suspect !== undefined
-  return pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now) && !isOnSuspectNode(pod)).length
-}
-
-/**
- * Returns a workload's record with its baseline. Its Ready pods are counted before each eviction, and the baseline is
- * the highest count. A new revision resets the baseline, and a scale-down by an unknown kind of controller lowers it.
- */
-function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): WorkloadRecord | undefined {
-  const { uid, wanted, kind } = workload
-  const known = workloadRecords(facts.lock).get(uid)
-  const record = isRevised(facts, workload) ? undefined : known
-  const flapping = flappingPods(facts, workload, record)
-  const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
-  const ready = Math.max(stored, Math.min(workloadHealth(facts, workload).ready.length + preempted, wanted - flapping))
-  if (ready + flapping === 0 && known === undefined) return undefined
-  // After a failed operation, Kobe stops waiting for a workload that has a new revision. The latest revision is stored,
-  // so that only one made after the last eviction counts as new.
-  const revision = workload.revision ?? record?.revision
-  // The workload is recorded as `sick` so that its crashing pod is still expected back. The baseline leaves that pod
-  // out, and an unknown kind of controller does not say how many pods it wants.
-  const hidesSuccessor = kind === 'Other' && flapping > 0 && ready > 0
-  const primaryOf = leavingPrimaries(facts, workload, record?.primaryOf)
-  return omitUndefined({
-    uid,
-    ready,
-    revision,
-    primaryOf,
-    flapping: flapping || undefined,
-    sick: hasSickPod(facts, workloadHealth(facts, workload)) || hidesSuccessor || undefined,
-    ...identityOf(facts, workload),
-  })
-}
-
-function leavingPrimaries(facts: RunFacts, { pods }: Workload, known: readonly string[] = []): string[] | undefined {
-  const services = pods.flatMap((pod) => (leavingNodes(facts).has(nodeNameOf(pod)) ? primaryServices(facts, pod) : []))
-  return bounded([...new Set([...known, ...services.map(({ metadata }) => metadata.uid)])], MAX_SERVICES)
-}
-
-const isShared = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): boolean =>
-  workloadsBehind(facts, service).length > 1 || podWebhooks(scheduling).some((one) => one.service === service)
-
-function identityOf(facts: RunFacts, workload: Workload): Pick<WorkloadRecord, 'owner' | 'services'> {
-  const { scheduling } = facts.observed
-  const owner = workload.kind === 'Other' ? workload.owner : undefined
-  const services = [...new Set(workload.pods.flatMap((pod) => servicesOf(pod, scheduling?.services)))]
-    .filter((service) => owner ?? (scheduling && isShared(facts, scheduling, service)))
-    .map(({ metadata }) => metadata.uid)
-  return omitUndefined({ owner, services: bounded(services.sort(), MAX_SERVICES) })
-}
-
-function podsToEvict(facts: RunFacts, { pods }: Workload): TrimmedPod[] {
-  const isDraining = (pod: TrimmedPod): boolean =>
-    (leavingNodes(facts).get(nodeNameOf(pod))?.node?.cordon ?? 'none') !== 'none'
-  return pods.filter((pod) => isLive(pod) && isDraining(pod))
-}
-
-/**
- * Returns true if the drains may evict a pod of the workload in this reconcile. While they keep all of its pods, for
- * example during a soak, the workload can count as recovered. A bad revision that its owner makes meanwhile is then not
- * blamed on the operation.
- */
-const mayLosePod = (facts: RunFacts, workload: Workload): boolean =>
-  podsToEvict(facts, workload).some((pod) => !isKeptNow(facts, pod))
-
-function baselines(facts: RunFacts) {
-  const { evicted, workloads } = facts.lock
-  const due = leavingWorkloads(facts).filter((workload) =>
-    workloadRecords(facts.lock).get(workload.uid)?.recovered
-      ? mayLosePod(facts, workload)
-      : podsToEvict(facts, workload).length > 0,
-  )
-  return {
-    evicted: withLatest(evicted, controllerRecords(facts, leavingControllers(facts))),
-    workloads: withLatest(
-      workloads,
-      due.flatMap((workload) => baselineOf(facts, workload) ?? []),
-    ),
-  }
 }
 
 /** Returns the lock with records of the pods that replacements of evicted pods have just preempted, or undefined if there are none. */
@@ -216,6 +120,13 @@ function withVictims(facts: RunFacts): { lock: OperationLock; dueAt?: number } |
     victims.map((pod) => ({ uid: pod.metadata.uid, name: ownerName(pod) })),
   ).slice(-MAX_RECORDED)
   return { lock: omitUndefined<OperationLock>({ ...lock, preempted, workloads: withLatest(lock.workloads, records) }) }
+}
+
+/** Returns the lock with the replacements that have just gone into service, or undefined if there are none. */
+function withNewTargets(facts: RunFacts): { lock: OperationLock; dueAt?: number } | undefined {
+  const joined = newReplacements(facts)
+  const names = joined.map(({ name }) => name)
+  return joined[0] && { lock: { ...withChanged(facts.lock, names), watched: watchedWithNew(facts, joined) } }
 }
 
 const PAUSE_PER_WORKLOAD_MS = 20
@@ -254,12 +165,10 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
 }
 
 /**
- * Returns true if a retirement must delay its Deployment restarts until the remaining nodes have shown that they can
- * run pods. A restart could otherwise move a single replica to an untested node, because Kobe cannot hold back a
- * rolling update once it has begun.
+ * Returns true if Deployment restarts must wait until the targets have shown that they can run pods. A restart could
+ * otherwise move a single replica to an untested node, because Kobe cannot hold back a rolling update once it has begun.
  */
-const awaitsTrial = (facts: RunFacts): boolean =>
-  facts.profile.leavesNoPod && (dueTrialProblem(facts) !== undefined || keptForProof(facts).length > 0)
+const awaitsTrial = (facts: RunFacts): boolean => dueTrialProblem(facts) !== undefined || keptForProof(facts).length > 0
 
 function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
   const waits = (evicts || batch.awaitsSuccessors) && awaitsSuccessors(facts)
@@ -283,18 +192,6 @@ function movedClaims(facts: RunFacts, { surge, movedClaims: stored = [] }: Batch
 }
 
 /**
- * Returns when the soak of a node replacement or scale-down should end, or undefined until the workloads of the first
- * batch have recovered.
- */
-function soakEnd(facts: RunFacts): string | undefined {
-  const { lock, spec, batch, now } = facts
-  if (provesChange(facts) || lock.workloads === undefined || spec.pace.canary === 'Off') return undefined
-  const isDrained = batch?.surge && [...leavingNodes(facts).values()].some(({ drain }) => drain?.outcome === 'Drained')
-  if ((batch !== undefined && !isDrained) || strandedProblem(facts) !== undefined) return undefined
-  return new Date(now + defaultSoakMs(now - momentOf(lock.startedAt, now))).toISOString()
-}
-
-/**
  * Returns the lock with which a batch of these nodes starts. The oldest records are dropped, so that the status stays
  * small in a large cluster.
  */
@@ -305,6 +202,7 @@ export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): O
     evicted: evicted?.slice(-MAX_RECORDED),
     workloads: workloads?.slice(-MAX_RECORDED),
     openBudgets: bounded(openBudgetsWith(facts, members)),
+    neededLabels: bounded(neededLabelsWith(facts, members)),
     watched: watchedWith(facts, members),
     daemons: daemonsWith(facts, members),
     repairs: members.length > 0 && members.every((member) => isDead(facts, member)) ? (repairs ?? 0) + 1 : repairs,

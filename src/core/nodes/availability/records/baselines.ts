@@ -1,0 +1,129 @@
+/** Records how many Ready pods each workload had before its evictions, which is what it has to get back. */
+
+import type { Service } from '../../../../api/builtin/core.ts'
+import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
+import { MAX_FLAPPING, MAX_SERVICES, type WorkloadRecord } from '../../../../api/v1alpha1/availability-status.ts'
+import { omitUndefined } from '../../../../base/omit-undefined.ts'
+import { servicesOf } from '../../../drain/services.ts'
+import type { SchedulingFacts } from '../../../placement/model.ts'
+import type { RunFacts } from '../../state/run-facts.ts'
+import { bounded, withLatest } from '../../state/stored-lists.ts'
+import { controllerRecords } from '../evicted-pods.ts'
+import { isKeptNow } from '../index.ts'
+import { primaryServices } from '../members.ts'
+import { isFlapping } from '../pod-health.ts'
+import { hasSickPod } from '../sick-workloads.ts'
+import { podWebhooks } from '../webhooks.ts'
+import { workloadHealth } from '../workload-health.ts'
+import {
+  isLive,
+  isRevised,
+  leavingControllers,
+  leavingNodes,
+  leavingWorkloads,
+  nodeNameOf,
+  type Workload,
+  workloadRecords,
+  workloadsBehind,
+} from '../workloads.ts'
+
+/**
+ * Returns the pods that were already crashing repeatedly before the eviction. They are recorded only once, because
+ * later failures may be caused by the operation. Pods on a node that an earlier operation has probably broken do not
+ * count, so their workload has to get them back.
+ */
+function flappingOf(
+  facts: RunFacts,
+  { pods }: Workload,
+  record: WorkloadRecord | undefined,
+): { flapping: number; flappingPods: string[] | undefined } {
+  if (record !== undefined) return { flapping: record.flapping ?? 0, flappingPods: record.flappingPods }
+  const isOnSuspectNode = (pod: TrimmedPod): boolean => facts.byName.get(nodeNameOf(pod))?.node?.suspect !== undefined
+  const found = pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now) && !isOnSuspectNode(pod))
+  return {
+    flapping: found.length,
+    flappingPods: bounded(
+      found.map(({ metadata }) => metadata.uid),
+      MAX_FLAPPING,
+    ),
+  }
+}
+
+/**
+ * Returns a workload's record with its baseline. Its Ready pods are counted before each eviction, and the baseline is
+ * the highest count. A new revision resets the baseline, and a scale-down by an unknown kind of controller lowers it.
+ */
+export function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): WorkloadRecord | undefined {
+  const { uid, wanted, kind } = workload
+  const known = workloadRecords(facts.lock).get(uid)
+  const record = isRevised(facts, workload) ? undefined : known
+  const { flapping, flappingPods } = flappingOf(facts, workload, record)
+  const steady = workloadHealth(facts, workload).ready.filter(({ metadata }) => !flappingPods?.includes(metadata.uid))
+  const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
+  const ready = Math.max(stored, Math.min(steady.length + preempted, wanted - flapping))
+  if (ready + flapping === 0 && known === undefined) return undefined
+  // After a failed operation, Kobe stops waiting for a workload that has a new revision. The latest revision is stored,
+  // so that only one made after the last eviction counts as new.
+  const revision = workload.revision ?? record?.revision
+  // The workload is recorded as `sick` so that its crashing pod is still expected back. The baseline leaves that pod
+  // out, and an unknown kind of controller does not say how many pods it wants.
+  const hidesSuccessor = kind === 'Other' && flapping > 0 && ready > 0
+  const primaryOf = leavingPrimaries(facts, workload, record?.primaryOf)
+  return omitUndefined({
+    uid,
+    ready,
+    revision,
+    primaryOf,
+    flapping: flapping || undefined,
+    flappingPods,
+    sick: hasSickPod(facts, workloadHealth(facts, workload)) || hidesSuccessor || undefined,
+    ...identityOf(facts, workload),
+  })
+}
+
+function leavingPrimaries(facts: RunFacts, { pods }: Workload, known: readonly string[] = []): string[] | undefined {
+  const services = pods.flatMap((pod) => (leavingNodes(facts).has(nodeNameOf(pod)) ? primaryServices(facts, pod) : []))
+  return bounded([...new Set([...known, ...services.map(({ metadata }) => metadata.uid)])], MAX_SERVICES)
+}
+
+const isShared = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): boolean =>
+  workloadsBehind(facts, service).length > 1 || podWebhooks(scheduling).some((one) => one.service === service)
+
+function identityOf(facts: RunFacts, workload: Workload): Pick<WorkloadRecord, 'owner' | 'services'> {
+  const { scheduling } = facts.observed
+  const owner = workload.kind === 'Other' ? workload.owner : undefined
+  const services = [...new Set(workload.pods.flatMap((pod) => servicesOf(pod, scheduling?.services)))]
+    .filter((service) => owner ?? (scheduling && isShared(facts, scheduling, service)))
+    .map(({ metadata }) => metadata.uid)
+  return omitUndefined({ owner, services: bounded(services.sort(), MAX_SERVICES) })
+}
+
+function podsToEvict(facts: RunFacts, { pods }: Workload): TrimmedPod[] {
+  const isDraining = (pod: TrimmedPod): boolean =>
+    (leavingNodes(facts).get(nodeNameOf(pod))?.node?.cordon ?? 'none') !== 'none'
+  return pods.filter((pod) => isLive(pod) && isDraining(pod))
+}
+
+/**
+ * Returns true if the drains may evict a pod of the workload in this reconcile. While they keep all of its pods, for
+ * example during a soak, the workload can count as recovered. A bad revision that its owner makes meanwhile is then not
+ * blamed on the operation.
+ */
+export const mayLosePod = (facts: RunFacts, workload: Workload): boolean =>
+  podsToEvict(facts, workload).some((pod) => !isKeptNow(facts, pod))
+
+export function baselines(facts: RunFacts) {
+  const { evicted, workloads } = facts.lock
+  const due = leavingWorkloads(facts).filter((workload) =>
+    workloadRecords(facts.lock).get(workload.uid)?.recovered
+      ? mayLosePod(facts, workload)
+      : podsToEvict(facts, workload).length > 0,
+  )
+  return {
+    evicted: withLatest(evicted, controllerRecords(facts, leavingControllers(facts))),
+    workloads: withLatest(
+      workloads,
+      due.flatMap((workload) => baselineOf(facts, workload) ?? []),
+    ),
+  }
+}

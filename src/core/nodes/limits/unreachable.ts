@@ -1,0 +1,63 @@
+/**
+ * Handles nodes that Kobe cannot reach. Their pods may still run, and deleting such a Node makes a StatefulSet start a
+ * second copy of its pod. So the node does not count as empty unless something ends its machine.
+ */
+
+import type { CoreCondition } from '../../../api/builtin/common.ts'
+import { isFinished } from '../../../api/builtin/pod.ts'
+import { isDeleting } from '../../../api/resource.ts'
+import { someOf } from '../../../base/some-of.ts'
+import { occupiesNode } from '../../drain/filters.ts'
+import { belongsToNode, podName } from '../../drain/pod.ts'
+import { snapshotOf } from '../../placement/snapshot.ts'
+import type { ClusterNode } from '../model.ts'
+import { isDue } from '../state/command.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+
+const readyConditionOf = ({ node }: ClusterNode): CoreCondition | undefined =>
+  node?.conditions?.find(({ type }) => type === 'Ready')
+
+export const isUnreachable = (member: ClusterNode): boolean =>
+  member.node?.ready === false && readyConditionOf(member)?.status !== 'False'
+
+/** Returns the `namespace/name` of the node's pods that a drain would move. Terminating pods count, because no kubelet has confirmed their end. */
+export function podsLeftOn({ observed: { scheduling } }: RunFacts, { name }: ClusterNode): string[] {
+  const pods = (scheduling && snapshotOf(scheduling).host(name))?.residents.map(({ pod }) => pod) ?? []
+  return pods
+    .filter((pod) => occupiesNode(pod) || (isDeleting(pod) && !belongsToNode(pod) && !isFinished(pod)))
+    .map(podName)
+}
+
+function describeState(member: ClusterNode): string {
+  const since = readyConditionOf(member)?.lastTransitionTime
+  return `has been ${isUnreachable(member) ? 'unreachable' : 'NotReady'}${since ? ` since ${since}` : ''}`
+}
+
+/** Returns why a node that is down must not be called empty, as a sentence about "it", or undefined if it may. */
+export function whyNotEmptied(facts: RunFacts, member: ClusterNode): string | undefined {
+  const { fate, endedBy } = facts.profile
+  if (fate === 'Returns' || endedBy !== 'Nobody' || member.node?.ready !== false || !isDue(member)) return undefined
+  const pods = podsLeftOn(facts, member)
+  const advice = `switch its machine off first, and then delete its Node or resume with --assume-done ${member.name}`
+  return pods.length === 0
+    ? undefined
+    : `it ${describeState(member)}, so ${someOf(pods)} may still run there: ${advice}`
+}
+
+/**
+ * Returns why the run goes on without a node that it cannot empty, if so. A NotReady node whose kubelet still reports
+ * gets its turn first, because that kubelet can stop its pods.
+ */
+export const whySetAside = (facts: RunFacts, member: ClusterNode): string | undefined =>
+  isUnreachable(member) || facts.skipped.has(member.name) ? whyNotEmptied(facts, member) : undefined
+
+export const isSetAside = (facts: RunFacts, member: ClusterNode): boolean => whySetAside(facts, member) !== undefined
+
+/** Returns what to add to the failure of a drain if its node is down, which is then the real cause, or '' if it is up. */
+export function describeIfDown(facts: RunFacts, member: ClusterNode): string {
+  if (member.node?.ready !== false) return ''
+  const way = facts.profile.changesVersion
+    ? 'bring it back'
+    : 'bring it back, or once its machine is off, name it with --node in a new run'
+  return `${member.name} ${describeState(member)}: ${way}; `
+}

@@ -1,0 +1,109 @@
+/**
+ * Checks a drained node right before its machine goes for good: before Kobe terminates it, runs the user's command for
+ * it, or calls it deletable. Rotations, scale-downs and retirements all pass through here.
+ *
+ * The drain has already waited for the trial and its soak (`drain-step.ts`). Local volumes are checked on fresh data
+ * when the termination is sent (`protectData`).
+ */
+
+import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../../base/some-of.ts'
+import { occupiesNode } from '../../drain/filters.ts'
+import { podName, toleratesCordon } from '../../drain/pod.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { displacedPods } from '../availability/evicted-pods.ts'
+import { createdAt } from '../availability/pod-health.ts'
+import { strandedProblem } from '../availability/recovery.ts'
+import { lastDaemonsProblem } from '../availability/served-daemons.ts'
+import { waitsForBatch } from '../availability/workload-health.ts'
+import { nodeNameOf, podsOn } from '../availability/workloads.ts'
+import { whyNotEmptied } from '../limits/unreachable.ts'
+import type { ClusterNode } from '../model.ts'
+import { isFailedReplacement } from '../state/ledger.ts'
+import type { Problem } from '../state/problem.ts'
+import { named } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { batchDeadline, isServing } from '../state/run-facts.ts'
+import type { NextStep } from '../state/step-view.ts'
+import { failStep, truncate } from '../state/step-view.ts'
+import { isSuspect } from '../state/suspect.ts'
+import { timedOut } from './drain-step.ts'
+import { stopDaemons } from './stop-daemons.ts'
+
+type Check = (facts: RunFacts, member: ClusterNode) => NextStep | undefined
+
+/** The checks, in order. The first that objects decides. */
+const CHECKS: readonly Check[] = [
+  function hasNoPodsThatMayStillRun(facts, member) {
+    const why = whyNotEmptied(facts, member)
+    return why === undefined ? undefined : { step: 'Skipped', change: { skipped: truncate(why) } }
+  },
+  function hasNoReturnedPods(facts, member) {
+    const problem = facts.profile.leavesNoPod && isServing(member) ? notEmptyProblem(facts, [member.name]) : undefined
+    return problem && failStep(problem.reason, problem.message)
+  },
+  function hasRecoveredWorkloads(facts, member) {
+    return canTakePodsBack(facts, member) ? awaitRecovery(facts) : undefined
+  },
+  function leavesServedDaemons(facts, member) {
+    const problem = lastDaemonsProblem(facts, [member])
+    return problem && keepMachine(facts, problem)
+  },
+]
+
+/** Returns the step that keeps the node's machine, or undefined if no check objects to its end. */
+export function keepsMachine(facts: RunFacts, member: ClusterNode): NextStep | undefined {
+  for (const check of CHECKS) {
+    const next = check(facts, member)
+    if (next !== undefined) return { ...next, beforeStop: true }
+  }
+  return undefined
+}
+
+/** Returns the next step of a drained node, or undefined once its machine may go. */
+export const beforeRemoval = (facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined =>
+  keepsMachine(facts, member) ?? stopDaemons(facts, entry, member)
+
+/**
+ * Returns false for a node that is down or broken. Keeping it would help no pod, and its own pods may be unable to move
+ * until it is gone.
+ */
+const canTakePodsBack = (facts: RunFacts, member: ClusterNode): boolean =>
+  isServing(member) && !isSuspect(member) && !isFailedReplacement(facts.observed, member)
+
+function keepMachine(facts: RunFacts, problem: Problem): NextStep {
+  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
+  return { step: 'Draining', waits: `its machine is kept: ${problem.message}`, forPods: true }
+}
+
+/**
+ * How long a machine is kept for unready workloads while other pods wait for its replacement. The unready ones may
+ * depend on those that wait, so keeping the machine until `nodeTimeout` could prolong an outage.
+ */
+const MAX_WAIT_BESIDE_PENDING_MS = 300_000
+
+/** Returns a step that keeps the machine until the evicted pods are Ready elsewhere, except those that wait for its replacement. */
+function awaitRecovery(facts: RunFacts): NextStep | undefined {
+  const waiting = displacedPods(facts).filter((pod) => schedulingFailureOf(pod) && waitsForBatch(facts, pod))
+  const problem = strandedProblem(facts, waiting)
+  if (problem === undefined) return undefined
+  const isOverdue = waiting.some((pod) => facts.now >= createdAt(pod) + MAX_WAIT_BESIDE_PENDING_MS)
+  const advice = `if it depends on ${someOf(waiting.map(podName))}, which must wait for the new node, annotate it with ${Annotation.waitForReady}=false`
+  return isOverdue ? failStep(problem.reason, `${problem.message}: ${advice}`) : keepMachine(facts, problem)
+}
+
+/** Returns a problem if these drained nodes have pods again. With `--force`, pods that tolerate the cordon are ignored. */
+export function notEmptyProblem(facts: RunFacts, nodes: readonly string[]): Problem | undefined {
+  const pods = nodes
+    .flatMap((name) => podsOn(facts, name))
+    .filter((pod) => occupiesNode(pod) && !(facts.spec.drain.force && toleratesCordon(pod)))
+  if (pods.length === 0) return undefined
+  const hosts = [...new Set(pods.map(nodeNameOf))]
+  const advice = pods.every(toleratesCordon)
+    ? 'they tolerate the cordon, so remove that toleration, or add --force to let them go down with the node'
+    : `the node was probably uncordoned for a while, so resume with ${hosts.map((name) => `--retry ${name}`).join(' ')}`
+  const message = `pods have come back to ${named(hosts)} after the drain (${someOf(pods.map(podName))}): ${advice}`
+  return { reason: NodeReason.NodeNotEmpty, message }
+}

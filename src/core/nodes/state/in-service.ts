@@ -1,0 +1,73 @@
+/** Decides whether a node takes pods, from its readiness, its cordon, its taints and its conditions. */
+
+import type { Taint } from '../../../api/builtin/node.ts'
+import type { Overrides } from '../../../api/v1alpha1/overrides.ts'
+import { GROUP } from '../../../api/v1alpha1/resources.ts'
+import { CORDON_TAINT } from '../../placement/taints.ts'
+import type { NodeFacts } from '../model.ts'
+import { allowedTaintKeys } from './overrides.ts'
+
+/** The taint that Kubernetes sets for each node condition, a moment after the condition appears. */
+const TAINT_OF_CONDITION: Readonly<Record<string, string>> = {
+  NetworkUnavailable: 'node.kubernetes.io/network-unavailable',
+  MemoryPressure: 'node.kubernetes.io/memory-pressure',
+  DiskPressure: 'node.kubernetes.io/disk-pressure',
+  PIDPressure: 'node.kubernetes.io/pid-pressure',
+}
+
+/**
+ * Matches the taints with which autoscalers and termination handlers announce that they will remove a node. They are
+ * not blamed on a change.
+ */
+const LEAVING_TAINT =
+  /(Of|By)ClusterAutoscaler$|^karpenter\.sh\/disrupt(ed|ion)$|^aws-node-termination-handler\/|^cloud\.google\.com\/impending-node-termination$/
+
+export interface Barrier extends Taint {
+  /** The node condition from which this taint is inferred, if any. */
+  readonly condition?: string
+}
+
+type Repellents = Pick<NodeFacts, 'taints' | 'conditions'>
+
+export const barrierId = ({ key, effect }: Taint): string => `${key}:${effect}`
+
+/** Returns the taints and conditions that keep new pods away from the node, apart from its cordon. */
+function allBarriers({ taints = [], conditions = [] }: Repellents): Barrier[] {
+  const ofConditions = conditions.flatMap(({ type, status }): Barrier[] => {
+    const key = TAINT_OF_CONDITION[type]
+    return key !== undefined && status === 'True' ? [{ key, effect: 'NoSchedule', condition: type }] : []
+  })
+  const repelling = taints.filter(({ key, effect }) => effect !== 'PreferNoSchedule' && key !== CORDON_TAINT.key)
+  return [...new Map([...repelling, ...ofConditions].map((one) => [barrierId(one), one])).values()]
+}
+
+/** Returns the taints and conditions that keep new pods away from the node, and that a change may have caused. */
+export const barriersOf = (node: Repellents): Barrier[] =>
+  allBarriers(node).filter(({ key }) => !LEAVING_TAINT.test(key) && !key.startsWith(`${GROUP}/`))
+
+/** Returns the result of `barriersOf` in the stored form `key:effect`. */
+export const barrierIdsOf = (node: Repellents): string[] => barriersOf(node).map(barrierId)
+
+export interface NewNode extends Repellents {
+  readonly ready: boolean
+  /** Whether somebody else has cordoned the node. */
+  readonly isCordoned: boolean
+}
+
+/**
+ * Returns why a replacement node is not in service, as a phrase that follows its name, or undefined if it is.
+ * `expected` has the `key:effect` of its predecessor's taints, and of the cordon if somebody else had set one there. If
+ * they were not recorded, no taint counts.
+ */
+export function whyNotInService(
+  node: NewNode,
+  expected: readonly string[] | undefined,
+  overrides: Overrides = {},
+): string | undefined {
+  if (!node.ready) return 'is not Ready'
+  if (node.isCordoned && !expected?.includes(barrierId(CORDON_TAINT))) return 'is cordoned'
+  const allowed = allowedTaintKeys(overrides)
+  const taint =
+    expected && allBarriers(node).find((one) => !expected.includes(barrierId(one)) && !allowed.includes(one.key))
+  return taint && `has the taint ${barrierId(taint)}, which its predecessor did not have`
+}
