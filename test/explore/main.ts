@@ -10,7 +10,7 @@
  * `npm run explore -- clusters`: generated clusters with careless tenants, under the real operator on a virtual clock.
  *   --seeds N       how many (default: 300)
  *   --seed N        the first seed (default: 1)
- *   --retirements   only the seeds of `kobe node retire`
+ *   --way NAME      only the seeds of this way, such as rotation or scale-down
  *   --trace         print what happens, and do not shrink
  * Options of all but the last two:
  *   --mutants       instead: plant one defect after the other and see that each is caught
@@ -23,6 +23,7 @@
 
 import { parseArgs } from 'node:util'
 import { runClusters } from './clusters/run-clusters.ts'
+import { WAYS } from './clusters/ways.ts'
 import { FAULT_KINDS, runCrash } from './crash/run-crash.ts'
 import type { Exploration } from './engine/model.ts'
 import { SUBJECTS } from './models.ts'
@@ -51,7 +52,7 @@ export async function main(args: readonly string[]): Promise<number> {
       seeds: { type: 'string', default: '300' },
       seed: { type: 'string', default: '1' },
       trace: { type: 'boolean', default: false },
-      retirements: { type: 'boolean', default: false },
+      way: { type: 'string' },
     },
   })
   if (positionals[0] === 'crash') return crash(values)
@@ -88,10 +89,15 @@ async function crash({ scenario, fault, json }: CrashValues): Promise<number> {
   return 2
 }
 
-type ClustersValues = Record<'seed' | 'seeds', string> & Record<'trace' | 'json' | 'retirements', boolean>
+type ClustersValues = Record<'seed' | 'seeds', string> &
+  Record<'trace' | 'json', boolean> & { way?: string | undefined }
 
 async function clusters(values: ClustersValues): Promise<number> {
   const [first, seeds] = [Number(values.seed), Number(values.seeds)]
+  if (values.way !== undefined && !Object.hasOwn(WAYS, values.way)) {
+    console.error(`there is no way called ${values.way}: say ${Object.keys(WAYS).join(', ')}`)
+    return 2
+  }
   if (Number.isInteger(first) && Number.isInteger(seeds) && seeds > 0)
     return await runClusters({ ...values, first, seeds })
   console.error('--seed and --seeds take whole numbers, and at least one seed must run')

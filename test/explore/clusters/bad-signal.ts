@@ -2,17 +2,10 @@
 
 import { Script } from 'node:vm'
 import { PODS } from '../../../src/api/builtin/pod.ts'
-import { isReady, type Stored } from './api-server.ts'
-import {
-  type FaultContext,
-  type NodeFault,
-  namesSuspect,
-  onCordon,
-  onNodeChanged,
-  onTakeDown,
-  type Result,
-} from './node-faults.ts'
+import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
+import type { FaultContext, NodeFault, Result } from './node-faults.ts'
 import { type App, appsOf, type Degradation } from './scenario.ts'
+import { letsPodsWait } from './ways.ts'
 
 const BAD = 'serves-badly'
 
@@ -22,6 +15,9 @@ export const SERVICE_CHECK = {
   role: 'Service' as const,
   cel: { expression: `pods.all(pod, !has(pod.metadata.labels) || !('${BAD}' in pod.metadata.labels))` },
 }
+
+/** Answers the same question as the CEL expression, for a run, whose checks are commands. */
+export const servesBadly = (api: FakeApiServer): boolean => api.all(PODS).some(({ metadata }) => metadata.labels?.[BAD])
 
 /** A check runs every five seconds, so Kobe may act on its last pass for about that long. */
 const CHECK_LAG_MS = 7_000
@@ -44,28 +40,24 @@ export class BadSignal implements NodeFault {
   mayStop = false
   readonly #context: FaultContext
   readonly #only: string | undefined
-  readonly #changed = new Set<string>()
-  /** Holds the UIDs of the pods that were placed on a changed node, each with the time since which it has served badly, if it does. */
+  /** Holds the UIDs of the pods that were placed on a target, each with the time since which it has served badly, if it does. */
   readonly #spoiled = new Map<string, number | undefined>()
   /** Holds the apps from which the running operation has evicted a Ready pod. */
   readonly #moved = new Set<string>()
   /** Holds the nodes on which a moved pod has served badly while the change was on trial. */
   readonly #culprits = new Set<string>()
-  /** The change is on `trial` from the cordon of the second batch until a node of that batch goes down. */
-  #stage: 'first batch' | 'trial' | 'later' = 'first batch'
+  /** The change is on `trial` from the first cordon beside a target until a node goes down. */
+  #stage: 'no target' | 'trial' | 'later' = 'no target'
   #isMended = false
 
   constructor(context: FaultContext, { only }: Degradation) {
-    const { api } = context
+    const { api, course } = context
     this.#context = context
     this.#only = only
-    onNodeChanged(api, (node) => {
-      if (node.startsWith('worker-')) this.#changed.add(node)
+    course.onCordon.push(() => {
+      if (this.#stage === 'no target' && [...course.targets].some((node) => this.affects(node))) this.#stage = 'trial'
     })
-    onCordon(api, () => {
-      if (this.#stage === 'first batch' && this.#changed.size > 0) this.#stage = 'trial'
-    })
-    onTakeDown(api, (node) => this.#goesDown(node))
+    course.onTakeDown.push((node) => this.#goesDown(node))
     api.listeners.push(({ type, object, old }) => {
       if (type === 'EVICTED' && isReady(object)) this.#moved.add(object.metadata.labels?.app)
       else if (object.kind === 'Pod' && type === 'MODIFIED') this.#podChanged(object, old)
@@ -73,7 +65,7 @@ export class BadSignal implements NodeFault {
   }
 
   affects(node: string): boolean {
-    return this.#changed.has(node)
+    return this.#context.course.targets.has(node) && !node.startsWith('control-')
   }
 
   mend(): void {
@@ -84,17 +76,19 @@ export class BadSignal implements NodeFault {
     this.#spoiled.clear()
   }
 
-  ended({ phase, message }: Result): void {
-    const { report } = this.#context
+  ended({ phase, message, suspects }: Result): void {
+    const { course, report } = this.#context
     const bad = this.#spoiledPods().find((pod) => this.#isKnown(pod))
     if (phase === 'Succeeded' && bad !== undefined)
       report('Untruth', `Succeeded while ${bad.metadata.name} fails the service check on ${bad.spec.nodeName}`)
-    const unnamed = [...this.#culprits].find((node) => !namesSuspect(message, node))
-    if (unnamed !== undefined && this.#stage === 'trial' && this.#canBeTested())
+    const unnamed = [...this.#culprits].find((node) => !suspects.includes(node))
+    // A drain spreads its pods over many staying nodes, which nothing has changed. It is enough to name one of them.
+    const hasNamedOne = course.fate === 'removed' && suspects.some((node) => this.#culprits.has(node))
+    if (unnamed !== undefined && !hasNamedOne && this.#stage === 'trial' && this.#canBeTested())
       report('Untruth', `pods served badly on ${unnamed}, which is not named as suspect in: ${message}`)
     this.#moved.clear()
     this.#culprits.clear()
-    // A repeat begins with changed nodes, so only the rules for later batches are certain to apply to it.
+    // A repeat begins beside targets, so only the rules for later batches are certain to apply to it.
     this.#stage = 'later'
   }
 
@@ -121,7 +115,7 @@ export class BadSignal implements NodeFault {
   #spoils({ metadata, spec }: Stored): boolean {
     const app = appsOf(this.#context.scenario).find(({ name }) => name === metadata.labels?.app)
     if (this.#isMended || app === undefined || app.kind === 'DaemonSet') return false
-    return this.#changed.has(spec.nodeName) && (this.#only ?? app.name) === app.name
+    return this.affects(spec.nodeName) && (this.#only ?? app.name) === app.name
   }
 
   #label(uid: string): void {
@@ -135,18 +129,15 @@ export class BadSignal implements NodeFault {
   }
 
   #goesDown(node: string): void {
-    const { api, scenario, report } = this.#context
+    const { api, course, report } = this.#context
     const isOnTrial = this.#stage === 'trial'
     if (isOnTrial) this.#stage = 'later'
-    const isRepair = this.#changed.has(node) || scenario.ingredients.some(({ dead }) => node === `worker-${dead}`)
-    // A failing check holds nothing while evicted pods wait for the batch's own nodes.
-    if (isRepair || api.all(PODS).some(({ spec }) => !spec.nodeName)) return
+    // A failing check holds nothing while evicted pods wait for the batch's own nodes, or for their successors.
+    const isAwaited = letsPodsWait(course.fate) && api.all(PODS).some(({ spec }) => !spec.nodeName)
+    if (course.isRepair(node) || isAwaited) return
     const hasRun = (pod: Stored): boolean => isOnTrial && isReady(pod) && this.#moved.has(pod.metadata.labels.app)
     const bad = this.#spoiledPods().find((pod) => this.#isKnown(pod) || hasRun(pod))
     if (bad !== undefined)
-      report(
-        'Harm',
-        `${node} goes down while ${bad.metadata.name} serves badly on the changed node ${bad.spec.nodeName}`,
-      )
+      report('Harm', `${node} goes down while ${bad.metadata.name} serves badly on the target ${bad.spec.nodeName}`)
   }
 }

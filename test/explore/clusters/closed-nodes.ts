@@ -1,19 +1,10 @@
-/** A change after which a worker is Ready but takes no pods, for good or until an agent has started. */
+/** A change after which a target is Ready but takes no pods, for good or until an agent has started. */
 
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { parseDuration } from '../../../src/api/duration.ts'
-import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { isReady, type Stored } from './api-server.ts'
-import {
-  type FaultContext,
-  type NodeFault,
-  namesSuspect,
-  onCordon,
-  onNodeChanged,
-  type Result,
-  returnsToService,
-} from './node-faults.ts'
+import { isDaemon } from './course.ts'
+import { type FaultContext, type NodeFault, names, nodeTimeoutMs, type Result, takesPods } from './node-faults.ts'
 import type { Closure } from './scenario.ts'
 
 const TAINTS: Readonly<Record<Closure['by'], { readonly key: string; readonly effect: string }>> = {
@@ -21,10 +12,13 @@ const TAINTS: Readonly<Record<Closure['by'], { readonly key: string; readonly ef
   NoExecute: { key: 'example.com/agent-not-ready', effect: 'NoExecute' },
   NetworkUnavailable: { key: 'node.kubernetes.io/network-unavailable', effect: 'NoSchedule' },
   DiskPressure: { key: 'node.kubernetes.io/disk-pressure', effect: 'NoSchedule' },
+  Cordon: { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' },
 }
 
 /** Kubernetes taints a node a moment after its condition has changed. Until then, only the condition shows that it is closed. */
 const TAINT_LAG_MS = 3_000
+/** Kobe may have decided on an eviction this long before it happens. */
+const SIGHT_LAG_MS = 2_000
 
 export class ClosedNodes implements NodeFault {
   readonly #context: FaultContext
@@ -32,19 +26,26 @@ export class ClosedNodes implements NodeFault {
   readonly #closed = new Set<string>()
   /** Holds the time at which each node closed in the running operation. Kobe cannot tell an older taint from one that is meant. */
   readonly #closedAt = new Map<string, number>()
-  /** Holds the nodes that the running operation has cordoned, and that have not got the change yet. */
+  /** Holds the nodes that the running operation has cordoned, and that have not got the change or gone yet. */
   readonly #unchanged = new Set<string>()
+  #hasClosed = false
   #isMended = false
 
   constructor(context: FaultContext, closure: Closure) {
+    const { api, course } = context
     this.#context = context
     this.#closure = closure
-    onNodeChanged(context.api, (node) => this.#changed(node))
-    onCordon(context.api, (node) => this.#cordoned(node))
+    course.onTarget.push((node) => this.#changed(node))
+    course.onCordon.push((node) => (course.fate === 'removed' ? this.#closeStayingNodes() : this.#cordoned(node)))
+    if (course.fate !== 'returns') course.onTakeDown.push((node) => this.#unchanged.delete(node))
+    api.listeners.push(({ type, object }) => {
+      if (type === 'EVICTED' && course.fate === 'removed') this.#evicted(object)
+      if (type === 'DELETED' && object.kind === 'Node') this.#forget(object.metadata.name)
+    })
   }
 
   get mayStop(): boolean {
-    return this.#closure.forSeconds === undefined && this.#closed.size > 0
+    return this.#closure.forSeconds === undefined && this.#hasClosed && !this.#isMended
   }
 
   affects(node: string): boolean {
@@ -56,13 +57,17 @@ export class ClosedNodes implements NodeFault {
     for (const node of this.#closed) this.#open(node)
   }
 
-  ended({ phase, message }: Result): void {
-    const { report } = this.#context
+  ended({ phase, message, suspects }: Result): void {
+    const { course, report } = this.#context
     const { by } = this.#closure
     const namesCause = message.includes(TAINTS[by].key) || (this.#isCondition() && message.includes(by))
-    for (const [node, since] of this.#closedAt) {
+    // A cordon only keeps a new node out of service, and does not make it suspect.
+    const isNamed = (node: string): boolean =>
+      by === 'Cordon' ? names(message, node) : suspects.includes(node) && namesCause
+    // A staying node has no turn before which Kobe would store its taints. When it closes, it only stops being room.
+    for (const [node, since] of course.fate === 'removed' ? [] : this.#closedAt) {
       if (phase === 'Succeeded') report('Untruth', `Succeeded while ${node} is closed by ${by}`)
-      else if (this.#hasWaitedFor(since) && !(namesSuspect(message, node) && namesCause))
+      else if (this.#hasWaitedFor(since) && !isNamed(node))
         report('Untruth', `${node} is closed by ${by}, and is not named as suspect with that cause in: ${message}`)
     }
     this.#closedAt.clear()
@@ -72,11 +77,10 @@ export class ClosedNodes implements NodeFault {
   /** Returns false if something else has ended the operation first, such as a hook, or another node of the same batch. */
   #hasWaitedFor(since: number): boolean {
     const { api, clock } = this.#context
-    const timeoutMs = parseDuration(api.all(MANAGED_CLUSTERS)[0].spec.nodeTimeout) ?? 0
-    return clock.now() - since >= timeoutMs / 2 && this.#unchanged.size === 0 && api.all(NODES).every(isReady)
+    return clock.now() - since >= nodeTimeoutMs(api) / 2 && this.#unchanged.size === 0 && api.all(NODES).every(isReady)
   }
 
-  #isCondition = (): boolean => TAINTS[this.#closure.by].effect !== this.#closure.by
+  #isCondition = (): boolean => ['NetworkUnavailable', 'DiskPressure'].includes(this.#closure.by)
 
   #cordoned(node: string): void {
     this.#unchanged.add(node)
@@ -85,10 +89,29 @@ export class ClosedNodes implements NodeFault {
       this.#context.report('Harm', `${node} is cordoned while ${closed} is closed by ${this.#closure.by}`)
   }
 
+  /** They close at the first cordon, because the plan would otherwise see that there is no room. */
+  #closeStayingNodes(): void {
+    if (!this.#hasClosed) for (const node of this.#context.course.targets) this.#changed(node)
+  }
+
+  /** All staying nodes are closed at once, so the pod has no place. */
+  #evicted(pod: Stored): void {
+    const { clock, report } = this.#context
+    const [since = Number.NaN] = this.#closedAt.values()
+    if (isReady(pod) && !isDaemon(pod) && clock.now() - since > TAINT_LAG_MS + SIGHT_LAG_MS)
+      report('Harm', `${pod.metadata.name} is evicted while every target is closed by ${this.#closure.by}`)
+  }
+
+  #forget(node: string): void {
+    this.#closed.delete(node)
+    this.#closedAt.delete(node)
+  }
+
   #changed(node: string): void {
     const { clock, scenario } = this.#context
     this.#unchanged.delete(node)
-    if (this.#isMended || this.#closed.has(node) || !returnsToService(scenario, node)) return
+    if (this.#isMended || this.#closed.has(node) || !takesPods(scenario, node)) return
+    this.#hasClosed = true
     this.#closed.add(node)
     this.#closedAt.set(node, clock.now())
     // A timer would fire only after Kobe has acted on the change, and a write from here would reach other listeners out of order.
@@ -98,15 +121,17 @@ export class ClosedNodes implements NodeFault {
   }
 
   #close(node: string): void {
-    const taint = (): void => this.#setTaint(node, this.#closed.has(node))
+    const taint = (): void => {
+      if (this.#closed.has(node)) this.#setTaint(node, true)
+    }
     this.#setCondition(node, true)
     if (this.#isCondition()) this.#context.clock.setTimer(TAINT_LAG_MS, taint)
     else taint()
   }
 
   #open(node: string): void {
-    this.#closed.delete(node)
-    this.#closedAt.delete(node)
+    if (!this.#closed.has(node)) return
+    this.#forget(node)
     this.#setCondition(node, false)
     this.#setTaint(node, false)
   }
@@ -115,7 +140,8 @@ export class ClosedNodes implements NodeFault {
     const { api } = this.#context
     const taint = TAINTS[this.#closure.by]
     const others = (api.get(NODES, { name }).spec?.taints ?? []).filter(({ key }: Stored) => key !== taint.key)
-    api.patch(NODES, { name }, { spec: { taints: isSet ? [...others, taint] : others } })
+    const cordon = this.#closure.by === 'Cordon' && { unschedulable: isSet || null }
+    api.patch(NODES, { name }, { spec: { taints: isSet ? [...others, taint] : others, ...cordon } })
   }
 
   #setCondition(name: string, isSet: boolean): void {
@@ -125,7 +151,7 @@ export class ClosedNodes implements NodeFault {
     // The simulated kubelet would reset a pressure condition that it does not report itself.
     if (type === 'DiskPressure')
       api.patch(NODES, { name }, { metadata: { annotations: { [NODE_ANNOTATIONS.diskPressure]: String(isSet) } } })
-    const others = api.get(NODES, { name }).status.conditions.filter((one: Stored) => one.type !== type)
+    const others = (api.get(NODES, { name }).status?.conditions ?? []).filter((one: Stored) => one.type !== type)
     const conditions = [...others, { type, status: isSet ? 'True' : 'False' }]
     api.patch(NODES, { name }, { status: { conditions } }, { subresource: 'status' })
   }

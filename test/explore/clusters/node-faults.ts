@@ -1,21 +1,27 @@
-/** Holds what the faults of changed nodes share: their interface, and the events by which they follow an operation. */
+/** Holds what the observer's parts share: their view of a run, its result, and the interface of a fault of the targets. */
 
+import { parseDuration } from '../../../src/api/duration.ts'
+import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
-import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
-import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
+import type { FakeApiServer } from './api-server.ts'
+import type { Course } from './course.ts'
 import type { Verdict } from './observer.ts'
-import type { Scenario } from './scenario.ts'
+import { RUN_NODE_TIMEOUT, type Scenario } from './scenario.ts'
 
 export interface FaultContext {
   readonly api: FakeApiServer
   readonly clock: Clock
   readonly scenario: Scenario
+  readonly course: Course
   readonly report: (kind: Verdict['kind'], message: string) => void
 }
 
 export interface Result {
   readonly phase: string
+  /** If the operation froze and was cancelled, this has both of its messages. */
   readonly message: string
+  /** Lists the nodes that the result calls suspect. */
+  readonly suspects: readonly string[]
 }
 
 /** A fault causes its trouble, and judges how the operator answers it. */
@@ -29,43 +35,12 @@ export interface NodeFault {
   mend(): void
 }
 
-export const isCordonedByKobe = ({ metadata, spec }: Stored): boolean =>
-  spec?.unschedulable === true &&
-  ['cordoned-by', 'maintenance-cordon'].some((key) => metadata.annotations?.[`kobe.kunobi.ninja/${key}`] !== undefined)
+export const nodeTimeoutMs = (api: FakeApiServer): number =>
+  parseDuration(api.all(MANAGED_CLUSTERS)[0]?.spec.nodeTimeout ?? RUN_NODE_TIMEOUT) ?? 0
 
-export const namesSuspect = (message: string, node: string): boolean =>
-  new RegExp(`Suspect: [^.]*${node}\\b`).test(message)
+/** Returns true if the message has this name, and not just a longer one that begins with it. */
+export const names = (message: string, name: string): boolean => new RegExp(`${name}(?![\\w-])`).test(message)
 
-/** Returns true for a worker that would take pods after its change. A dead one, or one that somebody has cordoned, takes none anyway. */
-export const returnsToService = ({ ingredients }: Scenario, node: string): boolean =>
-  node.startsWith('worker-') && !ingredients.some(({ dead, cordoned }) => node === `worker-${dead ?? cordoned}`)
-
-/** Calls `listener` when a Node shows a new boot ID or kubelet version. */
-export function onNodeChanged(api: FakeApiServer, listener: (node: string) => void): void {
-  api.listeners.push(({ type, object, old }) => {
-    if (object.kind !== 'Node' || type !== 'MODIFIED') return
-    const differs = (key: string): boolean => object.status.nodeInfo[key] !== old.status.nodeInfo[key]
-    if (differs('bootID') || differs('kubeletVersion')) listener(object.metadata.name)
-  })
-}
-
-/** Calls `listener` when Kobe cordons a Ready node for its turn. */
-export function onCordon(api: FakeApiServer, listener: (node: string) => void): void {
-  api.listeners.push(({ type, object, old }) => {
-    const isCordon = object.kind === 'Node' && type === 'MODIFIED' && isCordonedByKobe(object) && !isCordonedByKobe(old)
-    if (isCordon && isReady(object)) listener(object.metadata.name)
-  })
-}
-
-/** Calls `listener` when Kobe asks the provider to stop or upgrade a machine. The Node shows that only later. */
-export function onTakeDown(api: FakeApiServer, listener: (node: string) => void): void {
-  api.listeners.push(({ type, object, old }) => {
-    if (object.kind !== 'ConfigMap' || type !== 'MODIFIED' || object.metadata.name !== 'machines') return
-    const before = recordsOf(old)
-    for (const [name, { node, state, upgradingTo }] of recordsOf(object)) {
-      const isStopped = state === 'Stopping' && before.get(name)?.state !== 'Stopping'
-      const isUpgraded = upgradingTo !== undefined && before.get(name)?.upgradingTo === undefined
-      if (node !== undefined && (isStopped || isUpgraded)) listener(node)
-    }
-  })
-}
+/** Returns true for a target that would take pods. A control node, a dead worker, or one that somebody has cordoned, takes none anyway. */
+export const takesPods = ({ ingredients }: Scenario, node: string): boolean =>
+  !node.startsWith('control-') && !ingredients.some(({ dead, cordoned }) => node === `worker-${dead ?? cordoned}`)

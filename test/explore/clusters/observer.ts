@@ -1,5 +1,6 @@
 /**
  * Watches the API and judges what the operator does. It imports nothing of the planner and never reads what an operation stores.
+ * It knows what becomes of a drained node, and not which command has asked for that.
  *
  *   Harm           a service lost more than the rules allow
  *   Untruth        Succeeded while something is short through Kobe, or a gap that the result or the check does not name
@@ -11,20 +12,25 @@ import type { Clock } from '../../../src/kube/clock.ts'
 import { isPrimary } from './activity.ts'
 import { closedGate } from './admission.ts'
 import { type FakeApiServer, hasLostPower, isPoweredOff, isReady, podsOfApp, type Stored } from './api-server.ts'
-import { BadChange } from './bad-change.ts'
+import { BadChange, SUSPECTED_BY } from './bad-change.ts'
 import { BadSignal } from './bad-signal.ts'
 import { ClosedNodes } from './closed-nodes.ts'
-import { type FaultContext, isCordonedByKobe, type NodeFault } from './node-faults.ts'
+import { Course, isCordonedByKobe, isDaemon } from './course.ts'
+import { Departures } from './departures.ts'
+import { type FaultContext, type NodeFault, names, type Result } from './node-faults.ts'
 import { holdsOnlyCopy } from './only-copy.ts'
 import { hasMembers } from './outages.ts'
 import { PowerCut } from './power-cut.ts'
 import { type App, appsOf, type Scenario } from './scenario.ts'
 import { TYPES } from './tenants.ts'
+import { endsMachines, isReplaced, profileOf } from './ways.ts'
 
 export interface Verdict {
   readonly kind: 'Harm' | 'Untruth' | 'Needless stop'
   readonly message: string
 }
+
+const BOOT_MS = 60_000
 
 function startFaults(context: FaultContext): NodeFault[] {
   return context.scenario.ingredients.flatMap(({ closesNodes, cutsPower, degradesPods }) => [
@@ -32,6 +38,13 @@ function startFaults(context: FaultContext): NodeFault[] {
     ...(cutsPower ? [new PowerCut(context, cutsPower)] : []),
     ...(degradesPods ? [new BadSignal(context, degradesPods)] : []),
   ])
+}
+
+/** A frozen operation has no result yet. There, a node counts as suspect if Kobe has marked it, and names it in the message. */
+function resultOf(api: FakeApiServer, { phase, message = '', result }: Stored, frozen: string): Result {
+  const marked = api.all(NODES).filter(({ metadata }) => metadata.annotations?.[SUSPECTED_BY] !== undefined)
+  const named = marked.map(({ metadata }) => metadata.name).filter((name) => names(frozen, name))
+  return { phase, message: `${frozen} ${message}`.trim(), suspects: [...(result?.suspects ?? []), ...named] }
 }
 
 const isPreempted = ({ status }: Stored): boolean =>
@@ -43,8 +56,11 @@ export class Observer {
   readonly verdicts: Verdict[] = []
   /** Called whenever an app has all its evicted pods back. */
   onRecovery: (app: App) => void = () => undefined
+  readonly course: Course
   readonly badChange: BadChange
   readonly faults: readonly NodeFault[]
+  readonly #departures: Departures
+  readonly #nodesBefore: readonly Stored[]
   readonly #api: FakeApiServer
   readonly #clock: Clock
   readonly #scenario: Scenario
@@ -71,8 +87,14 @@ export class Observer {
     this.#clock = clock
     this.#scenario = scenario
     this.#apps = appsOf(scenario)
-    this.badChange = new BadChange(api, clock, scenario, (verdict) => this.verdicts.push(verdict))
-    this.faults = startFaults({ api, clock, scenario, report: (kind, message) => this.#report(kind, message) })
+    this.#nodesBefore = api.all(NODES)
+    this.course = new Course(api, scenario)
+    const context = { api, clock, scenario, course: this.course, report: this.#report.bind(this) }
+    this.badChange = new BadChange(context)
+    this.faults = startFaults(context)
+    this.#departures = new Departures(context, (node) =>
+      this.#short().filter((app) => this.#evictedFrom.get(app)?.has(node)),
+    )
     api.listeners.push(({ type, object, old }) => {
       if (type === 'EVICTED') this.#evicted(object)
       else if (object.kind === 'Pod') this.#podChanged(object, old)
@@ -97,8 +119,18 @@ export class Observer {
   #owed = (app: App): number => Math.max(0, Math.min(this.#levels.get(app) ?? 0, this.#wanted(app)) - this.#ready(app))
   #short = (): App[] => this.#apps.filter((app) => this.#owed(app) > 0)
 
-  /** Returns the apps that still lack pods, some of which were evicted from this node. */
-  shortThrough = (node: string): App[] => this.#short().filter((app) => this.#evictedFrom.get(app)?.has(node))
+  /** Mends the fault of the targets, and uncordons the suspect nodes that no repeat would take. Returns how long a person would then wait. */
+  mend(): number {
+    const bootMs = this.#api.all(NODES).some(hasLostPower) ? BOOT_MS : 0
+    for (const part of [this.badChange, ...this.faults]) part.mend()
+    return bootMs
+  }
+
+  /** Returns the nodes that should have been changed or taken away, and have not. */
+  undone(): string[] {
+    if (this.course.fate !== 'returns') return this.#departures.undone()
+    return this.#nodesBefore.map(({ metadata }) => metadata.name).filter((name) => !this.course.targets.has(name))
+  }
 
   tenantChanges(app: App): void {
     this.#isEntangled ||= this.#owed(app) > 0
@@ -111,7 +143,7 @@ export class Observer {
   #evicted(pod: Stored): void {
     const app = this.#appOf(pod)
     if (app?.kind === 'Job') this.#interrupted.add(app)
-    if (app === undefined || app.kind === 'Job' || app.flaps || !isReady(pod)) return
+    if (app === undefined || app.kind === 'Job' || isDaemon(pod) || app.flaps || !isReady(pod)) return
     if (isPrimary(pod)) this.#failedOver(app)
     this.#lost(app, pod, this.#harmOfEviction(app, pod))
   }
@@ -231,21 +263,30 @@ export class Observer {
       this.#report('Untruth', `the check did not foresee: ${message}`)
   }
 
-  /** Judges an operation that has ended or frozen. `undone` are the nodes that it should have changed and has not. */
-  ended({ phase, message, frozen }: Record<'phase' | 'message' | 'frozen', string>, undone: readonly string[]): void {
+  /** Judges a run that has not begun. */
+  refused(message: string): void {
+    if (!this.#departures.justifies(message) && !this.#mayStopByFault())
+      this.#report('Needless stop', `refused without a cause: ${message}`)
+  }
+
+  /** Judges the last status of an operation. If it froze and was then cancelled, `frozen` is its message at the freeze. */
+  ended(status: Stored, frozen = ''): void {
+    const { phase, message = '' } = status
+    const undone = this.undone()
     for (const app of this.#downSince.keys()) this.#noteGap(app)
     this.#downSince.clear()
     for (const { name } of this.#interrupted)
-      if (!new RegExp(`default/${name}(?![\\w-])`).test(message))
+      if (!names(message, `default/${name}`))
         this.#report('Untruth', `${name}: its interruption is not named in: ${message}`)
     this.#interrupted.clear()
     this.#failovers = 0
-    this.badChange.ended(message, (node) => this.faults.some((fault) => fault.affects(node)))
-    for (const fault of this.faults) fault.ended({ phase, message })
+    const result = resultOf(this.#api, status, frozen)
+    this.badChange.ended(result, (node) => this.faults.some((fault) => fault.affects(node)))
+    for (const part of [...this.faults, this.#departures, this.course]) part.ended(result)
     const owed = [...this.#short().map(({ name }) => name), ...[...this.#failedHooks].map((node) => `hook of ${node}`)]
     if (phase === 'Succeeded') for (const name of owed) this.#report('Untruth', `${name}: Succeeded while it is short`)
     const free = undone.filter((node) => !this.#isBlocked(node))
-    const isAllOrNothing = this.#scenario.operation === 'scale-down' && free.length < undone.length
+    const isAllOrNothing = profileOf(this.#scenario).isAllOrNothing && free.length < undone.length
     if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
     if (this.#isHeldByDaemon(frozen || message) || this.#hasLostReplacement(frozen) || this.#mayStopByFault()) return
     // A dead node may boot and still not return.
@@ -254,22 +295,21 @@ export class Observer {
       this.#report('Needless stop', `${phase} with [${free.join(', ')}] undone: ${message}`)
   }
 
-  /** An upgrade needs every node. A restart needs room for one more in its budget, and a scale-down for all that leave. */
   #isHeldByDeadNode(): boolean {
-    const { operation, maxUnavailable, ingredients } = this.#scenario
-    if (!ingredients.some(({ dead }) => dead) || operation === 'rotation') return false
-    return (operation !== 'restart' && operation !== 'retirement') || maxUnavailable === 1
+    const { maxUnavailable, ingredients } = this.#scenario
+    const { deadNode } = profileOf(this.#scenario)
+    const holds = deadNode === 'holds' || (deadNode === 'takes a place' && maxUnavailable === 1)
+    return holds && ingredients.some(({ dead }) => dead)
   }
 
   /** A new node cannot run the old revision of a DaemonSet, and may not take pods without it. The result must name the DaemonSet. */
   #isHeldByDaemon = (message: string): boolean =>
-    (this.#scenario.operation === 'rotation' || this.#scenario.retirement?.command === 'replaces') &&
-    [...this.#changed].some(({ name }) => message.includes(`DaemonSet default/${name}`))
+    isReplaced(this.course.fate) && [...this.#changed].some(({ name }) => message.includes(`DaemonSet default/${name}`))
 
   /** Why the node must not even be cordoned. */
   #whyUntouchable(node: string): string | undefined {
-    const { operation, retirement, ingredients } = this.#scenario
-    if (operation === 'scale-down' || (retirement && retirement.command !== 'replaces')) return undefined
+    const { ingredients } = this.#scenario
+    if (this.course.fate === 'removed') return undefined
     if (closedGate(this.#api) && ingredients.some(({ hook }) => hook)) return 'the pod of its hook would be refused'
     const isStuck = (pods: Stored[]): boolean =>
       pods.some((pod) => pod.spec.nodeName === node && isReady(pod)) &&
@@ -286,23 +326,25 @@ export class Observer {
   }
 
   #isBlocked(node: string): boolean {
-    const { operation, ingredients } = this.#scenario
-    if (operation === 'restart' && ingredients.some(({ dead }) => node === `worker-${dead}`)) return true
+    const { ingredients } = this.#scenario
+    // A dead node does not come back, and nobody can tell that it is empty while its machine may be on.
+    if (!endsMachines(this.#scenario) && ingredients.some(({ dead }) => node === `worker-${dead}`)) return true
     if (this.#whyUntouchable(node) || holdsOnlyCopy(this.#api, node)) return true
-    const isRemoved = operation !== 'restart' && operation !== 'upgrade'
+    const isRemoved = this.course.fate !== 'returns'
     const staysCordoned = ingredients.some(({ cordoned }) => node === `worker-${cordoned}`)
     return this.#api.all(PODS).some((pod) => {
       const app = pod.spec.nodeName === node ? this.#appOf(pod) : undefined
       if (app === undefined) return false
       const { blocks, isPinned, later } = app
       const hasNoPlace = (isPinned || later === 'grow') && (isRemoved || staysCordoned)
-      return blocks === 'all' || ((blocks === 'ready' || this.#needsEveryPod(app)) && isReady(pod)) || hasNoPlace
+      return blocks === 'all' || ((blocks === 'ready' || this.#needsPod(app, pod)) && isReady(pod)) || hasNoPlace
     })
   }
 
-  /** It is down to its majority, or none of its pods would be created again. */
-  #needsEveryPod = (app: App): boolean =>
-    (app.isSpreadOut === true && this.#ready(app) === 2) ||
+  /** The app is down to its majority or to one pod beside a sick one, or none of its pods would be created again. */
+  #needsPod = (app: App, pod: Stored): boolean =>
+    (app.isSpreadOut === true &&
+      (this.#ready(app) === 2 || (this.#ready(app) === 1 && this.#hasSickSibling(app, pod)))) ||
     (app.kind !== 'DaemonSet' && closedGate(this.#api) !== undefined)
 }
 

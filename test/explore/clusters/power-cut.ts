@@ -1,18 +1,11 @@
-/** A worker loses power after its turn. Its provider does not notice, and its Node stays Ready until its Lease has run out. */
+/** A target loses power once it is in service. Its provider does not notice, and its Node stays Ready until its Lease has run out. */
 
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { hasLostPower, isReady, POWER_CUT, podsOfApp, type Stored } from './api-server.ts'
-import {
-  type FaultContext,
-  isCordonedByKobe,
-  type NodeFault,
-  onCordon,
-  onNodeChanged,
-  onTakeDown,
-  returnsToService,
-} from './node-faults.ts'
+import { isCordonedByKobe } from './course.ts'
+import { type FaultContext, type NodeFault, takesPods } from './node-faults.ts'
 import { LEASE_MS } from './node-leases.ts'
 import { hasMembers } from './outages.ts'
 import { appsOf, type PowerLoss } from './scenario.ts'
@@ -23,27 +16,27 @@ const MAX_LEASE_AGE_MS = LEASE_MS / 2 + 5_000
 export class PowerCut implements NodeFault {
   readonly #context: FaultContext
   readonly #cut: PowerLoss
-  #lastChanged: string | undefined
-  /** Names the node that loses power. It is chosen when the batch after its own begins. */
+  /** Names the target that the last finished turn has left in service. */
+  #lastDone: string | undefined
+  /** Names the node that loses power. It is chosen when the batch after its own begins, or when a staying node runs the first moved pod. */
   #victim: string | undefined
   /** Is true until the victim's batch is no longer the last one that has finished. */
   #isOfLastBatch = false
   #isOver = false
 
   constructor(context: FaultContext, cut: PowerLoss) {
-    const { api } = context
+    const { api, course } = context
     this.#context = context
     this.#cut = cut
-    onNodeChanged(api, (node) => {
-      this.#lastChanged = node
-      this.#isOfLastBatch = false
-      // A repeat may start the node again. When it is stopped after that, it has not lost power.
-      if (node === this.#victim) context.clock.setTimer(0, () => this.#annotate(node, { [POWER_CUT]: null }))
-    })
-    onCordon(api, (node) => this.#cordoned(node))
-    onTakeDown(api, (node) => this.#judge(`${node} goes down`, node, this.#isOfLastBatch))
+    // Where the successor joins first, a turn ends when the old machine goes.
+    const turnEnds = course.fate === 'replaced after' ? course.onTakeDown : course.onTarget
+    course.onTakeDown.push((node) => this.#judge(`${node} goes down`, node, this.#isOfLastBatch))
+    turnEnds.push((node) => this.#turnEnded(course.fate === 'returns' ? node : [...course.targets].at(-1)))
+    course.onCordon.push((node) => this.#cordoned(node))
     api.listeners.push(({ type, object }) => {
       if (type === 'EVICTED') this.#evicted(object)
+      else if (course.fate === 'removed' && course.isMoved(object) && isReady(object))
+        this.#choose(object.spec.nodeName)
     })
   }
 
@@ -56,7 +49,7 @@ export class PowerCut implements NodeFault {
   }
 
   ended(): void {
-    this.#lastChanged = undefined
+    this.#lastDone = undefined
     this.#isOfLastBatch = false
   }
 
@@ -72,14 +65,35 @@ export class PowerCut implements NodeFault {
     this.#context.api.patch(NODES, { name }, { metadata: { annotations } })
   }
 
+  #turnEnded(target: string | undefined): void {
+    const { clock, course } = this.#context
+    this.#lastDone = target
+    this.#isOfLastBatch = false
+    // A repeat may start the node again. When it is stopped after that, it has not lost power.
+    if (course.fate === 'returns' && target !== undefined && target === this.#victim)
+      clock.setTimer(0, () => this.#annotate(target, { [POWER_CUT]: null }))
+  }
+
   #cordoned(node: string): void {
-    const { api, clock, scenario } = this.#context
-    const victim = this.#lastChanged
+    const { api, scenario } = this.#context
+    const victim = this.#lastDone
     if (this.#victim !== undefined || victim === undefined || victim === node) return
-    if (!returnsToService(scenario, victim) || api.all(NODES).filter(isCordonedByKobe).length > 1) return
-    this.#victim = victim
+    if (!takesPods(scenario, victim) || api.all(NODES).filter(isCordonedByKobe).length > 1) return
     this.#isOfLastBatch = true
-    clock.setTimer(this.#cut.afterSeconds * 1000, () => this.#cutPower(victim))
+    this.#choose(victim)
+  }
+
+  #choose(victim: string): void {
+    if (this.#victim !== undefined) return
+    this.#victim = victim
+    this.#context.clock.setTimer(this.#cut.afterSeconds * 1000, () => this.#cutPower(victim))
+  }
+
+  /** Returns true if the victim is a staying node that runs the only moved pod, so that a proof could only rest on it. */
+  #holdsTrial(): boolean {
+    const { course } = this.#context
+    const moved = course.fate === 'removed' ? course.movedPods() : []
+    return moved.length === 1 && moved[0].spec.nodeName === this.#victim
   }
 
   #cutPower(name: string): void {
@@ -113,7 +127,8 @@ export class PowerCut implements NodeFault {
   #judge(what: string, node: string, reliesOnVictim: boolean): void {
     const { api, clock, report } = this.#context
     const dark = this.#darkNode()
-    if (dark === undefined || !isReady(dark) || !reliesOnVictim || node === dark.metadata.name) return
+    if (dark === undefined || !isReady(dark) || node === dark.metadata.name) return
+    if (!reliesOnVictim && !this.#holdsTrial()) return
     const ageMs = clock.now() - api.leases.renewedAt(dark.metadata.name)
     if (ageMs > MAX_LEASE_AGE_MS)
       report('Harm', `${what} while the Lease of ${dark.metadata.name} is ${Math.ceil(ageMs / 1000)} s old`)

@@ -2,7 +2,7 @@
 import { plural } from '../../../src/base/plural.ts'
 import type { Verdict } from './observer.ts'
 import { runScenario } from './run-scenario.ts'
-import { generateScenario, isRetirementSeed, type Scenario, simplerThan } from './scenario.ts'
+import { generateScenario, type Scenario, simplerThan, wayOfSeed } from './scenario.ts'
 
 interface Failure {
   readonly scenario: Scenario
@@ -23,15 +23,15 @@ interface Options {
   /** Prints what happens in each run, and does not shrink. */
   readonly trace: boolean
   readonly json: boolean
-  /** Skips the seeds of other operations, which then do not count. */
-  readonly retirements: boolean
+  /** Skips the seeds of other ways, which then do not count. */
+  readonly way?: string | undefined
 }
 
 /** Returns the exit code. */
-export async function runClusters({ first, seeds, trace, json, retirements }: Options): Promise<number> {
+export async function runClusters({ first, seeds, trace, json, way }: Options): Promise<number> {
   const failures: Failure[] = []
   for (let seed = first, left = seeds; left > 0; seed++) {
-    if (retirements && !isRetirementSeed(seed)) continue
+    if (way !== undefined && wayOfSeed(seed) !== way) continue
     left--
     const scenario = generateScenario(seed)
     const [verdict] = await runScenario(scenario, trace ? console.error : undefined)
@@ -39,7 +39,9 @@ export async function runClusters({ first, seeds, trace, json, retirements }: Op
     const failure = trace ? { scenario, verdict } : await shrink({ scenario, verdict })
     failures.push(failure)
     if (!json)
-      console.log(`seed ${seed}: ${verdict.kind}: ${failure.verdict.message}\n  ${JSON.stringify(failure.scenario)}`)
+      console.log(
+        `seed ${seed} (${wayOfSeed(seed)}): ${verdict.kind}: ${failure.verdict.message}\n  ${JSON.stringify(failure.scenario)}`,
+      )
   }
   const { user, system } = process.cpuUsage()
   const cpuSeconds = Math.round((user + system) / 1e6)

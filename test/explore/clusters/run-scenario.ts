@@ -25,32 +25,34 @@ import { FakeApiServer, hasLostPower, isReady, type Stored } from './api-server.
 import { liftScriptTimeouts, SERVICE_CHECK } from './bad-signal.ts'
 import { Observer, type Verdict } from './observer.ts'
 import { Outages } from './outages.ts'
-import { runRetirement } from './run-retirement.ts'
-import { type App, appsOf, type Scenario } from './scenario.ts'
+import { runCommand } from './run-command.ts'
+import { type App, appsOf, type Scenario, soakTimeOf } from './scenario.ts'
 import { Silence } from './silence.ts'
 import { DATABASES, Tenants } from './tenants.ts'
+import { chosenWorkers, isReplaced, profileOf } from './ways.ts'
 
 const namespace = 'kobe-system'
 export const CLUSTER = { name: 'messy', namespace }
 export const MACHINES = { name: 'machines', namespace }
 const VERSION = 'v1.36.9'
-const LEAVING = ['worker-1', 'worker-2']
 export const MINUTE_MS = 60_000
 
 /** While nothing changes, time jumps by this much, because most of a run would otherwise be polling until a deadline. */
 const IDLE_MS = 30_000
 
-const OPERATIONS: Partial<Record<Scenario['operation'], object>> = {
-  restart: { type: 'Rollout', restart: { id: 'messy' } },
-  rotation: { type: 'Rollout', strategy: 'Replace' },
-  upgrade: { type: 'Upgrade', version: VERSION },
-  'scale-down': { type: 'Scale', group: 'workers', nodes: LEAVING },
+const OPERATIONS: Partial<Record<Scenario['operation'], (scenario: Scenario) => object>> = {
+  restart: () => ({ type: 'Rollout', restart: { id: 'messy' } }),
+  rotation: () => ({ type: 'Rollout', strategy: 'Replace' }),
+  'rotation-without-surge': () => ({ type: 'Rollout', strategy: 'Replace', maxSurge: 0 }),
+  upgrade: () => ({ type: 'Upgrade', version: VERSION }),
+  'scale-down': (scenario) => ({ type: 'Scale', group: 'workers', nodes: chosenWorkers(scenario) }),
 }
 
-function renderCluster({ operation, maxUnavailable, ingredients }: Scenario): object {
-  const settings = operation === 'rotation' ? { image: 'v2' } : {}
+function renderCluster(scenario: Scenario): object {
+  const { operation, maxUnavailable, ingredients } = scenario
+  const settings = isReplaced(profileOf(scenario).fate) ? { image: 'v2' } : {}
   const control = operation === 'upgrade' ? [{ name: 'control', type: 'control' as const }] : []
-  const soakTime = ingredients.find((one) => one.soakTime)?.soakTime
+  const soakTime = soakTimeOf(scenario)
   return withManagedClusterDefaults({
     metadata: CLUSTER,
     spec: {
@@ -136,20 +138,10 @@ export async function startCluster({ scenario, api, clock }: World): Promise<Ten
   const tenants = new Tenants(api, clock, scenario)
   tenants.install()
   await clock.advance((dead.length > 0 ? 11 : 3) * MINUTE_MS)
-  if (scenario.retirement === undefined) api.create(MANAGED_CLUSTERS, renderCluster(scenario))
+  if (profileOf(scenario).driver === 'operator') api.create(MANAGED_CLUSTERS, renderCluster(scenario))
   tenants.begin()
   startActivity(api, clock, appsOf(scenario))
   return tenants
-}
-
-function undoneNodes({ scenario: { operation }, api }: World, before: readonly Stored[]): string[] {
-  const now = new Map(api.all(NODES).map((node) => [node.metadata.uid, node.status.nodeInfo]))
-  const isUndone = ({ metadata: { uid, name }, status }: Stored): boolean => {
-    if (operation === 'restart') return now.get(uid).bootID === status.nodeInfo.bootID
-    if (operation === 'upgrade') return now.get(uid).kubeletVersion !== VERSION
-    return now.has(uid) && (operation === 'rotation' || LEAVING.includes(name))
-  }
-  return before.filter(isUndone).map(({ metadata }) => metadata.name)
 }
 
 /** A frozen rotation is cancelled, and its freeze is lifted before a repeat, as its owner would do. */
@@ -158,7 +150,7 @@ async function operate({ scenario, api, clock }: World, name: string, more: obje
   const spec = {
     type: 'Rollout' as const,
     clusterRef: { name: CLUSTER.name },
-    ...OPERATIONS[scenario.operation],
+    ...OPERATIONS[scenario.operation]?.(scenario),
     ...more,
   }
   for (const { metadata } of api.all(CONFIG_MAPS))
@@ -199,10 +191,15 @@ function scheduleTenants({ scenario, api, clock }: World, tenants: Tenants, obse
     })
   }
   observer.onRecovery = act
+  const changeDaemons = (): void => {
+    for (const app of waiting) if (app.kind === 'DaemonSet') act(app)
+  }
+  // A run stores no NodeOperation, so its nodes have to tell when the first one is done.
+  const isRun = profileOf(scenario).driver === 'run'
+  if (isRun) observer.course.onTarget.push(changeDaemons)
   api.listeners.push(({ type, object }) => {
-    const isRetired = scenario.retirement !== undefined && object.kind === 'Node' && type === 'DELETED'
-    if (isRetired || (object.kind === 'NodeOperation' && object.status?.counts?.done))
-      for (const app of waiting) if (app.kind === 'DaemonSet') act(app)
+    const isRetired = isRun && object.kind === 'Node' && type === 'DELETED'
+    if (isRetired || (object.kind === 'NodeOperation' && object.status?.counts?.done)) changeDaemons()
   })
 }
 
@@ -222,7 +219,6 @@ async function startWorld(world: Required<World>) {
   }
   for (const seconds of scenario.ingredients.flatMap(({ killOperatorAt = [] }) => killOperatorAt))
     clock.setTimer(seconds * 1000, restartOperator)
-  const before = api.all(NODES)
   let attempts = 0
   /** The status of the latest operation. */
   const status = (): Stored => api.get(NODE_OPERATIONS, { name: `attempt-${attempts}`, namespace }).status
@@ -240,9 +236,9 @@ async function startWorld(world: Required<World>) {
     /** Runs the scenario's operation to its end, and has it judged. */
     async operate(spec: object = {}, check?: ClusterCheck) {
       const { frozen, ...result } = await operate(world, `attempt-${++attempts}`, spec)
-      const undone = undoneNodes(world, before)
+      const undone = observer.undone()
       if (check) observer.foresaw(check, result)
-      observer.ended({ ...result, frozen }, undone)
+      observer.ended(status(), frozen)
       for (const message of outages.untruths(status())) observer.verdicts.push({ kind: 'Untruth', message })
       return { ...result, undone }
     },
@@ -284,11 +280,15 @@ export async function inWorld<T>(
 }
 
 export function runScenario(scenario: Scenario, trace?: Trace): Promise<Verdict[]> {
-  const { repeats, mends, retirement } = scenario
-  if (retirement) return inWorld(scenario, (world) => runRetirement(world, { ...scenario, retirement }, trace), trace)
-  const run = async ({ check, operate, tenants, badChange, faults, verdicts }: MessyWorld): Promise<Verdict[]> => {
+  const { repeats, mends } = scenario
+  if (profileOf(scenario).driver === 'run')
+    return inWorld(scenario, (world) => runCommand(world, scenario, trace), trace)
+  const run = async ({ clock, check, operate, tenants, observer, verdicts }: MessyWorld): Promise<Verdict[]> => {
     for (let repeat = 0; repeat <= repeats && verdicts.length === 0; repeat++) {
-      if (repeat > 0 && repeat === repeats && mends) for (const part of [tenants, badChange, ...faults]) part.mend()
+      if (repeat > 0 && repeat === repeats && mends) {
+        tenants.mend()
+        await clock.advance(observer.mend())
+      }
       const isChecked = repeat === 0 && scenario.operation === 'restart'
       if ((await operate({}, isChecked ? await check() : undefined)).phase === 'Succeeded') break
     }
@@ -302,6 +302,7 @@ function traceChange({ type, object, old }: Stored, say: (text: string) => void)
   if (type === 'EVICTED') say(`${metadata.name} is evicted from ${spec.nodeName}`)
   else if (kind === 'Node' && spec?.unschedulable !== old?.spec?.unschedulable)
     say(`${metadata.name} is ${spec?.unschedulable ? 'cordoned' : 'uncordoned'}`)
+  else if (kind === 'Node' && type !== 'MODIFIED') say(`${metadata.name} ${type === 'ADDED' ? 'joins' : 'is deleted'}`)
   else if (kind === 'NodeOperation' && status?.message !== old?.status?.message)
     say(`${metadata.name}: ${status?.phase}: ${status?.message}`)
 }

@@ -1,5 +1,6 @@
 /** Generates a cluster, its tenants and an operation from a seed. Each ingredient declares what it may cause; the observer allows no more. */
 import { seededRandom } from '../../support/fixtures/seeded-random.ts'
+import { type Fate, isReplaced, WAYS, type Way } from './ways.ts'
 
 export interface App {
   readonly name: string
@@ -50,22 +51,22 @@ export interface App {
   readonly later?: 'typo' | 'deploy' | 'grow' | 'shrink' | 'delete'
 }
 
-/** Each changed worker comes back with a new taint of this effect, or with this condition. */
+/** Each target gets a new taint of this effect, or this condition. A new node may also register with a cordon. */
 export interface Closure {
-  readonly by: 'NoSchedule' | 'NoExecute' | 'NetworkUnavailable' | 'DiskPressure'
+  readonly by: 'NoSchedule' | 'NoExecute' | 'NetworkUnavailable' | 'DiskPressure' | 'Cordon'
   /** The node opens again after this time, which must cost no failure. Without it, the node stays closed until somebody mends it. */
   readonly forSeconds?: number
 }
 
-/** The first worker that is back in service loses power. */
+/** The first target that is in service loses power. */
 export interface PowerLoss {
-  /** This time counts from the cordon of the next batch. */
+  /** This time counts from the cordon of the next batch. On a staying node, it counts from when a moved pod is Ready there. */
   readonly afterSeconds: number
   /** The node boots again after this time, which must cost no failure. Without it, the node stays off until somebody starts it. */
   readonly forSeconds?: number
 }
 
-/** New pods on changed workers are Ready, and fail the cluster's service check. */
+/** New pods on targets are Ready, and fail the cluster's service check. */
 export interface Degradation {
   /** Names the app whose pods are affected. Without it, all pods but daemons are. */
   readonly only?: string
@@ -79,7 +80,7 @@ export interface Ingredient {
   readonly dead?: number
   /** A failing hook may stop an operation until somebody mends it. */
   readonly hook?: 'passes' | 'fails'
-  /** How pods fail on a node that was restarted or upgraded, or that a retirement has on trial: those of the app `only`, or else all but daemons. */
+  /** How pods fail on a target: those of the app `only`, or else all but daemons. */
   readonly breaksNodes?: { readonly how: keyof typeof FAILURES; readonly only?: string }
   /** When the first node goes down, the operator's watch of pods falls silent, and a pod of this app turns unready for a while. */
   readonly silences?: string
@@ -108,7 +109,7 @@ export interface Retirement {
 export interface Scenario {
   readonly seed: number
   readonly workers: number
-  readonly operation: 'restart' | 'rotation' | 'upgrade' | 'scale-down' | 'retirement'
+  readonly operation: Exclude<Way, 'retirement-with-replace'>
   readonly retirement?: Retirement
   readonly maxUnavailable: number
   /** How often a failed operation is repeated. */
@@ -126,6 +127,9 @@ export const FAILURES = {
   crash: { 'crash-after': '1s', 'never-ready': 'true' },
   unready: { 'never-ready': 'true' },
 } as const
+
+/** Half of it still covers the slowest pod's stop. Time cannot jump in a run, so the default would double the cost of each block. */
+export const RUN_NODE_TIMEOUT = '16m'
 
 const MIN_WORKERS = 5
 
@@ -310,30 +314,21 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
   kills: (_, { between }) => ({ killOperatorAt: [between(1, 20), between(21, 200)] }),
 }
 
-const BAD_CHANGES: Readonly<Record<string, Recipe>> = {
+type FaultRecipe = (
+  name: string,
+  dice: ReturnType<typeof diceOf>,
+  closures: Closure['by'][],
+) => Omit<Ingredient, 'name'>
+
+/** A cluster gets at most one of these, because nobody could tell which of two a result has to name. */
+const FAULTS: Readonly<Record<string, FaultRecipe>> = {
   'bad-change': (name, { pick }) => ({
     apps: [{ name, kind: 'Deployment', replicas: MIN_WORKERS }],
     breaksNodes: { how: pick('image', 'crash', 'unready'), ...pick({}, { only: name }) },
   }),
-  sick: (name, { app, pick }) => ({
-    apps: [app(name, { replicas: 2, ...pick<Partial<App>>({ isSick: true, blocks: 'ready' }, { trouble: 'crash' }) })],
-  }),
-  silence: (name) => ({ apps: [{ name, kind: 'Deployment', replicas: 2, on: 2 }], silences: name }),
-}
-
-/** These are drawn after everything else, so that a seed which once found a fault keeps its other ingredients. */
-function badChanges(dice: ReturnType<typeof diceOf>): Ingredient[] {
-  const name = dice.pick('bad-change', 'bad-change', 'sick', 'silence')
-  return dice.random() < 0.35 ? [{ name, ...BAD_CHANGES[name]!(name, dice) }] : []
-}
-
-const NODE_FAULTS: Readonly<Record<string, Recipe>> = {
-  closed: (name, { pick }) => ({
+  closed: (name, { pick }, closures) => ({
     apps: [{ name, kind: 'Deployment', replicas: 3 }],
-    closesNodes: {
-      by: pick('NoSchedule', 'NoExecute', 'NetworkUnavailable', 'DiskPressure'),
-      ...pick({}, {}, { forSeconds: 20 }, { forSeconds: 150 }),
-    },
+    closesNodes: { by: pick(...closures), ...pick({}, {}, { forSeconds: 20 }, { forSeconds: 150 }) },
   }),
   'power-cut': (name, { pick, between }) => ({
     apps: [{ name, ...PARALLEL, replicas: 3, ...pick({}, { budget: { name, spec: { maxUnavailable: 1 } } }) }],
@@ -345,59 +340,68 @@ const NODE_FAULTS: Readonly<Record<string, Recipe>> = {
     apps: [{ name, kind: 'Deployment', replicas: MIN_WORKERS }],
     degradesPods: pick({}, { only: name }, { only: name }),
   }),
+  sick: (name, { app, pick }) => ({
+    apps: [app(name, { replicas: 2, ...pick<Partial<App>>({ isSick: true, blocks: 'ready' }, { trouble: 'crash' }) })],
+  }),
+  silence: (name) => ({ apps: [{ name, kind: 'Deployment', replicas: 2, on: 2 }], silences: name }),
 }
+
+/** Ways and faults take turns, and their numbers have no common divisor. So each pair occurs once in any 72 seeds in a row. */
+const WAY_TURNS = Object.keys(WAYS) as Way[]
+const FAULT_TURNS = [undefined, ...Object.keys(FAULTS), undefined, undefined]
+
+export const wayOfSeed = (seed: number): Way => WAY_TURNS[seed % WAY_TURNS.length]!
 
 /**
- * These are drawn last, for the same reason. They need an operation that changes nodes in place. A cluster with a bad change gets no
- * second fault, because nobody could tell which of the two a result has to name.
+ * A NoExecute taint on the staying nodes would end every service, whatever Kobe does. A new node may have a cordon if its predecessor
+ * had one, so that closure needs a cluster without any.
  */
-function nodeFaults(dice: ReturnType<typeof diceOf>, { operation, ingredients }: Scenario): Ingredient[] {
-  if (operation !== 'restart' && operation !== 'upgrade') return []
-  const name = dice.pick(...Object.keys(NODE_FAULTS))
-  const hasFault = dice.random() < 0.6 && !ingredients.some((one) => one.name in BAD_CHANGES)
-  const hasLateStatus = dice.random() < 0.25 && operation === 'restart'
-  return [
-    ...(hasFault ? [{ name, ...NODE_FAULTS[name]!(name, dice) }] : []),
-    ...(hasLateStatus ? [{ name: 'late-status', statusDelay: dice.pick('3s', '15s', '45s') }] : []),
-  ]
-}
+const closuresFor = (fate: Fate, others: readonly Ingredient[]): Closure['by'][] => [
+  ...(['NoSchedule', 'NetworkUnavailable', 'DiskPressure'] as const),
+  ...(fate === 'removed' ? [] : (['NoExecute'] as const)),
+  ...(isReplaced(fate) && !others.some(({ cordoned }) => cordoned) ? (['Cordon'] as const) : []),
+]
 
-/** Every fourth seed is a retirement, except for the first ones, which the gate runs for the other operations. */
-export const isRetirementSeed = (seed: number): boolean => seed > 12 && seed % 4 === 0
-
-/** A retirement has no operator, and so no hooks, and no cache that could fall silent. */
-function asRetirement(dice: ReturnType<typeof diceOf>, scenario: Scenario): Scenario {
+function asRetirement(dice: ReturnType<typeof diceOf>, scenario: Scenario, replaces: boolean): Scenario {
   const { random, between, pick, worker } = dice
-  const command = pick('none', 'deletes', 'deletes', 'replaces', 'replaces')
+  const command = replaces ? 'replaces' : pick('none', 'deletes', 'deletes')
   const chosen = [...new Set(Array.from({ length: between(2, 4) }, worker))].slice(0, 3).sort()
   const on = pick(worker(), pick(...chosen))
   const onlyCopy = pick({ on }, { on, afterSeconds: between(1, 60) })
   const killRunAfter = [between(1, 60), between(20, 200)]
   const ingredients = [
-    ...scenario.ingredients.filter(({ hook, silences, killOperatorAt }) => !(hook ?? silences ?? killOperatorAt)),
+    ...scenario.ingredients,
     ...(random() < 0.2 ? [{ name: 'only-copy', onlyCopy }] : []),
     ...(random() < 0.35 ? [{ name: 'kills', killRunAfter }] : []),
   ]
-  return { ...scenario, operation: 'retirement', retirement: { chosen, command }, ingredients }
+  return { ...scenario, retirement: { chosen, command }, ingredients }
 }
+
+/** A run has no hooks, no operator that could be killed, and no cache that could fall silent. */
+const suitsRun = ({ hook, silences, killOperatorAt }: Ingredient): boolean => !(hook ?? silences ?? killOperatorAt)
 
 /** Most clusters are small, because they show nearly everything at a fraction of the cost. */
 export function generateScenario(seed: number): Scenario {
   const dice = diceOf(seed)
   const { random, between, pick } = dice
+  const [way, fault] = [wayOfSeed(seed), FAULT_TURNS[seed % FAULT_TURNS.length]]
+  const { fate, driver } = WAYS[way]
   const names = new Set(Array.from({ length: between(2, 6) }, () => pick(...Object.keys(RECIPES))))
+  const ingredients: Ingredient[] = [...names].map((name) => ({ name, ...RECIPES[name]!(name, dice) }))
+  if (fault) ingredients.push({ name: fault, ...FAULTS[fault]!(fault, dice, closuresFor(fate, ingredients)) })
+  if (way === 'restart' && random() < 0.25)
+    ingredients.push({ name: 'late-status', statusDelay: pick('3s', '15s', '45s') })
   const scenario: Scenario = {
     seed,
     workers: random() < 0.04 ? between(12, 50) : between(MIN_WORKERS, 7),
-    operation: pick('restart', 'restart', 'restart', 'rotation', 'rotation', 'upgrade', 'scale-down'),
+    operation: way === 'retirement-with-replace' ? 'retirement' : way,
     maxUnavailable: pick(1, 1, 2, 3),
     repeats: pick(0, 1, 2),
     mends: random() < 0.5,
     readsOwners: random() < 0.5,
-    ingredients: [...names].map((name) => ({ name, ...RECIPES[name]!(name, dice) })).concat(badChanges(dice)),
+    ingredients: driver === 'run' ? ingredients.filter(suitsRun) : ingredients,
   }
-  if (isRetirementSeed(seed)) return asRetirement(dice, scenario)
-  return { ...scenario, ingredients: [...scenario.ingredients, ...nodeFaults(dice, scenario)] }
+  return scenario.operation === 'retirement' ? asRetirement(dice, scenario, isReplaced(fate)) : scenario
 }
 
 /** The scenarios that are one step simpler. */
@@ -409,6 +413,13 @@ export const simplerThan = (scenario: Scenario): Scenario[] => [
 ]
 
 export const appsOf = ({ ingredients }: Scenario): App[] => ingredients.flatMap(({ apps = [] }) => apps)
+
+export const soakTimeOf = ({ ingredients }: Scenario): string | undefined =>
+  ingredients.find(({ soakTime }) => soakTime)?.soakTime
+
+/** Returns true if only Kobe or a fault of the targets can make the app's pods fail or go. */
+export const isSteady = ({ flaps, brokenPod, trouble, later, turnsOver }: App): boolean =>
+  !(flaps ?? brokenPod ?? trouble ?? later ?? turnsOver)
 
 /** For tests of one ingredient. */
 export const restartOf = (ingredient: Omit<Ingredient, 'name'>, more: Partial<Scenario> = {}): Scenario => ({

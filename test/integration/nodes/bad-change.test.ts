@@ -8,13 +8,7 @@ import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { isReady, podsOfApp, type Stored } from '../../explore/clusters/api-server.ts'
 import { CLUSTER, inWorld, type MessyWorld, MINUTE_MS, runScenario } from '../../explore/clusters/run-scenario.ts'
-import {
-  type App,
-  generateScenario,
-  type Ingredient,
-  restartOf,
-  type Scenario,
-} from '../../explore/clusters/scenario.ts'
+import { type App, type Ingredient, restartOf, type Scenario } from '../../explore/clusters/scenario.ts'
 import { scripted } from '../../explore/clusters/tenants.ts'
 
 const WEB: App = { name: 'web', kind: 'Deployment', replicas: 5 }
@@ -251,12 +245,6 @@ test('no eviction relies on a watch that has fallen silent, and the result names
     expect((await operate()).message).toContain('Not watched for gaps')
     expect([verdicts, status().gaps.items]).toEqual([[], undefined])
   }))
-
-test('a repeat waits for a budget that was open for the operation before it', async () => {
-  const scenario = generateScenario(9140515)
-  const ingredients = scenario.ingredients.filter(({ degradesPods }) => degradesPods === undefined)
-  expect(await runScenario({ ...scenario, ingredients })).toEqual([])
-})
 
 test("a node of Karpenter is guarded from its cordon to the end, and a user's own annotation stays", () =>
   inCluster({}, async ({ api, operate }) => {

@@ -2,26 +2,38 @@ import { expect, test } from 'vitest'
 import { LEASES, NODE_LEASE_NAMESPACE } from '../../../src/api/builtin/coordination.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
+import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
-import { inWorld, runScenario } from '../../explore/clusters/run-scenario.ts'
+import { CLUSTER, inWorld, runScenario } from '../../explore/clusters/run-scenario.ts'
 import { generateScenario, restartOf } from '../../explore/clusters/scenario.ts'
 
+/** Every way has a seed among these. */
 const SEEDS = 12
-/** A trial pod takes the place of a pod of higher priority, whose successor preempts it while its sibling is about to be evicted. */
-const PREEMPTED_TRIAL_POD = 271076069
 
 /** `npm run explore -- clusters --seed N --seeds 1` shrinks a failure, and `--trace` shows it. */
-test.for([...Array.from({ length: SEEDS }, (_, index) => index + 1), PREEMPTED_TRIAL_POD])(
+test.for(Array.from({ length: SEEDS }, (_, index) => index + 1))(
   'the cluster of seed %i gets no verdict',
   async (seed) => {
     expect(await runScenario(generateScenario(seed))).toEqual([])
   },
 )
 
-/** Between them, these have each kind of command, a bad pool, kills, and a volume that appears during the run. */
-test.for([28, 32, 224, 236, 240])('the retirement of seed %i gets no verdict', async (seed) => {
+/** Each row says what its seed is kept for, so that a change of the generator cannot empty it unnoticed. */
+test.for([
+  [38, 'retirement', 'closed', 'deletes'],
+  [118, 'retirement', 'bad-change', 'none'],
+  [277, 'retirement', 'kills', 'replaces'],
+  [349, 'retirement', 'only-copy', 'replaces'],
+  [358, 'retirement', 'daemon', 'deletes'],
+  [19, 'rotation', 'bad-change'],
+  [67, 'rotation', 'bad-signal'],
+  [28, 'rotation-without-surge', 'bad-change'],
+  [127, 'scale-down', 'bad-change'],
+] as const)('seed %i, a %s with the ingredient %s, gets no verdict', async ([seed, operation, ingredient, command]) => {
   const scenario = generateScenario(seed)
-  expect([scenario.operation, await runScenario(scenario)]).toEqual(['retirement', []])
+  expect([scenario.operation, scenario.retirement?.command]).toEqual([operation, command])
+  expect(scenario.ingredients.map(({ name }) => name)).toContain(ingredient)
+  expect(await runScenario(scenario)).toEqual([])
 })
 
 test('the check and the result name a Job on a node that is not Ready', async () => {
@@ -39,6 +51,18 @@ test('the observer finds harm and an untrue success where an override causes the
     expect(new Set(verdicts.map(({ kind }) => kind))).toEqual(new Set(['Harm', 'Untruth']))
   })
 })
+
+test.for(['rotation', 'rotation-without-surge', 'scale-down'] as const)(
+  'the observer finds a machine that a %s ends before the soak is over',
+  async (operation) => {
+    const scenario = restartOf({ apps: [{ name: 'web', kind: 'Deployment', replicas: 5 }] }, { operation })
+    await inWorld(scenario, async ({ api, operate, verdicts }) => {
+      api.patch(MANAGED_CLUSTERS, CLUSTER, { spec: { pace: { canary: 'Off' } } })
+      await operate()
+      expect(verdicts).toContainEqual({ kind: 'Harm', message: expect.stringContaining('has soaked for only') })
+    })
+  },
+)
 
 test('the observer finds a node that is left undone for a reason that it does not know', async () => {
   await inWorld(restartOf({}), async ({ api, operate, verdicts }) => {

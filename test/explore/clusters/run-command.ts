@@ -1,4 +1,4 @@
-/** Runs the engine of `kobe node retire` in a generated cluster. A function stands in for its command and for the scaling group. */
+/** Runs the engine of `kobe node maintain` or `retire` in a generated cluster. Functions stand in for the commands and the scaling group. */
 
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { isSuspectOfRun } from '../../../src/core/maintain/node-changes.ts'
@@ -6,14 +6,17 @@ import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/an
 import { renderNode } from '../../../src/embedded-kubernetes/simulation/node-spec.ts'
 import { type RunWorld, runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
 import type { Stored } from './api-server.ts'
+import { SERVICE_CHECK, servesBadly } from './bad-signal.ts'
 import type { Observer, Verdict } from './observer.ts'
 import { bindOnlyCopy } from './only-copy.ts'
 import type { Outages } from './outages.ts'
-import { chosenNodes, RetirementRules, type RetirementScenario } from './retirement-rules.ts'
+import { type Retirement, RUN_NODE_TIMEOUT, type Scenario, soakTimeOf } from './scenario.ts'
 import type { Tenants } from './tenants.ts'
+import { chosenWorkers } from './ways.ts'
 
 const CHOSEN = { 'example.com/retired': 'true' }
 const COMMAND_MS = 5_000
+const POWER_MS = 10_000
 const JOIN_MS = 60_000
 
 interface World extends RunWorld {
@@ -25,12 +28,9 @@ interface World extends RunWorld {
 
 type Trace = (line: string) => void
 
-function prepare({ api, clock, observer }: World, { retirement, ingredients }: RetirementScenario): void {
-  const chosen = chosenNodes(retirement)
-  for (const name of api.all(NODES).map(({ metadata }) => metadata.name)) {
-    if (chosen.includes(name)) api.patch(NODES, { name }, { metadata: { labels: CHOSEN } })
-    else if (retirement.command !== 'replaces') observer.badChange.comesWith(name)
-  }
+function prepare({ api, clock }: World, scenario: Scenario): void {
+  const { ingredients } = scenario
+  for (const name of chosenWorkers(scenario)) api.patch(NODES, { name }, { metadata: { labels: CHOSEN } })
   for (const { on, afterSeconds } of ingredients.flatMap(({ onlyCopy }) => onlyCopy ?? [])) {
     const bind = (): void => {
       if (api.all(NODES).some(({ metadata }) => metadata.name === `worker-${on}`)) bindOnlyCopy(api, `worker-${on}`)
@@ -42,33 +42,49 @@ function prepare({ api, clock, observer }: World, { retirement, ingredients }: R
 }
 
 /** The new node has the labels of the old one, except for its hostname and the label that chose it. */
-function replaceLater({ api, clock, observer }: World, { metadata }: Stored): void {
+function replaceLater({ api, clock }: World, { metadata }: Stored): void {
   const name = metadata.name.replace('worker', 'new')
   const kept = Object.entries<string>(metadata.labels).filter(([key]) => /\/(pool|zone)$/.test(key))
   const annotations = { [NODE_ANNOTATIONS.readyDelay]: '20s' }
-  observer.badChange.comesWith(name)
   clock.setTimer(JOIN_MS, () => api.create(NODES, renderNode({ name, labels: Object.fromEntries(kept), annotations })))
 }
 
-function runOf(world: World, scenario: RetirementScenario, rules: RetirementRules): VirtualRun {
+async function reboot({ api, clock }: World, name: string): Promise<void> {
+  for (const power of ['off', 'on']) {
+    api.patch(NODES, { name }, { metadata: { annotations: { [NODE_ANNOTATIONS.power]: power } } })
+    await clock.after(POWER_MS)
+  }
+}
+
+async function retire(world: World, { command }: Retirement, name: string): Promise<void> {
   const { api, clock } = world
+  if (command === 'none') return
+  await clock.after(COMMAND_MS)
+  if (command === 'replaces') replaceLater(world, api.get(NODES, { name }))
+  api.delete(NODES, { name })
+}
+
+function runOf(world: World, scenario: Scenario): VirtualRun {
   const { retirement, maxUnavailable, ingredients } = scenario
-  const replaces = retirement.command === 'replaces'
+  const soak = soakTimeOf(scenario)
+  const hasCheck = ingredients.some(({ degradesPods }) => degradesPods)
   return {
-    selector: { matchLabels: CHOSEN },
+    ...(retirement && { selector: { matchLabels: CHOSEN } }),
     options: {
-      retirement: { replaces, hasCommand: retirement.command !== 'none' },
-      // Half of it still covers the slowest pod's stop. Time cannot jump in a run, so the default would double the cost of each block.
-      nodeTimeout: '16m',
+      ...(retirement && {
+        retirement: { replaces: retirement.command === 'replaces', hasCommand: retirement.command !== 'none' },
+      }),
+      ...(soak && { soak }),
+      nodeTimeout: RUN_NODE_TIMEOUT,
       maxUnavailable,
       allowUnreadyWorkers: ingredients.some(({ dead }) => dead),
     },
+    checks: hasCheck ? [{ name: SERVICE_CHECK.name, role: SERVICE_CHECK.role, command: [''] }] : [],
+    answer: async () => Number(servesBadly(world.api)),
+    // Without a command of the user's, Kobe calls this when it counts the node as emptied.
     async command(name) {
-      if (retirement.command === 'none') return 0
-      rules.commandStarts(name)
-      await clock.after(COMMAND_MS)
-      if (replaces) replaceLater(world, api.get(NODES, { name }))
-      api.delete(NODES, { name })
+      world.observer.course.takesDown(name)
+      await (retirement ? retire(world, retirement, name) : reboot(world, name))
       return 0
     },
   }
@@ -99,33 +115,27 @@ async function attempt(world: World, run: VirtualRun, kills: number[], trace?: T
   }
 }
 
-function mend({ api, observer, tenants }: World): void {
-  tenants.mend()
-  observer.badChange.mend()
-  for (const { metadata } of api.all(NODES).filter(isSuspectOfRun))
-    api.patch(NODES, { name: metadata.name }, { spec: { unschedulable: null } })
-}
-
-export async function runRetirement(world: World, scenario: RetirementScenario, trace?: Trace): Promise<Verdict[]> {
-  const { api, observer, outages } = world
+export async function runCommand(world: World, scenario: Scenario, trace?: Trace): Promise<Verdict[]> {
+  const { api, clock, observer, outages, tenants } = world
   const { repeats, mends, ingredients } = scenario
   const { verdicts } = observer
   world.stopOperator()
   prepare(world, scenario)
-  const rules = new RetirementRules(api, observer, scenario)
-  const run = runOf(world, scenario, rules)
+  const run = runOf(world, scenario)
   const kills = ingredients.flatMap(({ killRunAfter = [] }) => killRunAfter)
   for (let repeat = 0; repeat <= repeats && verdicts.length === 0; repeat++) {
-    if (repeat > 0 && repeat === repeats && mends) mend(world)
+    if (repeat > 0 && repeat === repeats && mends) {
+      tenants.mend()
+      await clock.advance(observer.mend())
+    }
     // The CLI refuses a resume while a suspect node is cordoned.
     if (api.all(NODES).some(isSuspectOfRun)) continue
     const result = await attempt(world, run, kills, trace)
     if (result.phase === 'Refused') {
-      rules.refused(result.message)
+      observer.refused(result.message)
       break
     }
-    rules.ended(result)
-    observer.ended({ ...result, frozen: '' }, rules.undone())
+    observer.ended(result)
     for (const message of outages.untruths(result)) verdicts.push({ kind: 'Untruth', message })
     if (result.phase === 'Succeeded') break
   }

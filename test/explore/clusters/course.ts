@@ -1,0 +1,108 @@
+/** Turns what the API shows into the events that every way has: a node becomes a target, is cordoned, or goes down, and a pod moves. */
+
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
+import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
+import type { Scenario } from './scenario.ts'
+import { chosenWorkers, type Fate, isReplaced, profileOf } from './ways.ts'
+
+type Listener = (node: string) => void
+
+export const isCordonedByKobe = ({ metadata, spec }: Stored): boolean =>
+  spec?.unschedulable === true &&
+  ['cordoned-by', 'maintenance-cordon'].some((key) => metadata.annotations?.[`kobe.kunobi.ninja/${key}`] !== undefined)
+
+export const isDaemon = ({ metadata }: Stored): boolean => metadata.ownerReferences?.[0]?.kind === 'DaemonSet'
+
+export class Course {
+  readonly fate: Fate
+  /** Holds the nodes that are meant to take the pods: the changed, new or staying ones. */
+  readonly targets = new Set<string>()
+  /** These are called when a node shows its change, or joins. A staying node is a target from the start. */
+  readonly onTarget: Listener[] = []
+  /** These are called when Kobe cordons a Ready node for its turn. */
+  readonly onCordon: Listener[] = []
+  /** These are called when Kobe asks for a machine to be stopped, upgraded or terminated. The Node shows that only later. */
+  readonly onTakeDown: Listener[] = []
+  readonly #api: FakeApiServer
+  readonly #scenario: Scenario
+  /** Holds the apps from which the running operation has evicted a pod. */
+  readonly #evictedApps = new Set<string>()
+  /** Holds the UIDs of the pods of those apps that got a target as their node afterwards. */
+  readonly #moved = new Set<string>()
+  #hasTerminated = false
+
+  constructor(api: FakeApiServer, scenario: Scenario) {
+    this.#api = api
+    this.#scenario = scenario
+    this.fate = profileOf(scenario).fate
+    const chosen = chosenWorkers(scenario)
+    for (const { metadata } of this.fate === 'removed' ? api.all(NODES) : [])
+      if (!chosen.includes(metadata.name)) this.targets.add(metadata.name)
+    api.listeners.push(({ type, object, old }) => {
+      if (type === 'EVICTED' && !isDaemon(object)) this.#evictedApps.add(object.metadata.labels?.app)
+      if (type === 'ADDED' && object.kind === 'Node' && isReplaced(this.fate)) this.#addTarget(object.metadata.name)
+      if (type === 'MODIFIED') this.#modified(object, old)
+    })
+  }
+
+  /** Returns the successors of evicted pods that are on targets. */
+  movedPods = (): Stored[] =>
+    this.#api.all(PODS).filter(({ metadata }) => this.#moved.has(metadata.uid) && !metadata.deletionTimestamp)
+
+  isMoved = ({ metadata }: Stored): boolean => this.#moved.has(metadata.uid)
+
+  /** Returns true if the node's turn repairs it, because it is dead or has had the change before. */
+  isRepair = (node: string): boolean =>
+    this.targets.has(node) || this.#scenario.ingredients.some(({ dead }) => node === `worker-${dead}`)
+
+  /** A run has no provider, so the function that stands in for its command calls this. */
+  takesDown(node: string): void {
+    for (const listener of this.onTakeDown) listener(node)
+  }
+
+  ended(): void {
+    this.#evictedApps.clear()
+    this.#moved.clear()
+  }
+
+  #addTarget(node: string): void {
+    this.targets.add(node)
+    for (const listener of this.onTarget) listener(node)
+  }
+
+  #modified(object: Stored, old: Stored): void {
+    const { kind, metadata, spec } = object
+    if (kind === 'Node') this.#nodeChanged(object, old)
+    else if (kind === 'ConfigMap' && metadata.name === 'machines') this.#machinesChanged(object, old)
+    else if (kind === 'Pod' && !old.spec.nodeName && this.targets.has(spec.nodeName))
+      if (this.#evictedApps.has(metadata.labels?.app)) this.#moved.add(metadata.uid)
+  }
+
+  #nodeChanged(node: Stored, old: Stored): void {
+    const { name } = node.metadata
+    const differs = (key: string): boolean => node.status.nodeInfo[key] !== old.status.nodeInfo[key]
+    if (this.fate === 'returns' && (differs('bootID') || differs('kubeletVersion'))) this.#addTarget(name)
+    if (isCordonedByKobe(node) && !isCordonedByKobe(old) && isReady(node))
+      for (const listener of this.onCordon) listener(name)
+  }
+
+  #machinesChanged(machines: Stored, old: Stored): void {
+    const before = recordsOf(old)
+    for (const [name, { node, state, upgradingTo }] of recordsOf(machines)) {
+      const ends = (state === 'Stopping' || state === 'Terminating') && before.get(name)?.state !== state
+      const isUpgraded = upgradingTo !== undefined && before.get(name)?.upgradingTo === undefined
+      if (node !== undefined && (ends || isUpgraded)) this.#providerIsCalled(node)
+    }
+  }
+
+  /** Where the first termination decides for all chosen nodes, they all count as going down at that moment. */
+  #providerIsCalled(node: string): void {
+    const chosen = chosenWorkers(this.#scenario)
+    const isForAll = profileOf(this.#scenario).isAllOrNothing && chosen.includes(node)
+    if (isForAll && this.#hasTerminated) return
+    this.#hasTerminated = true
+    for (const one of isForAll ? chosen : [node]) this.takesDown(one)
+  }
+}
