@@ -36,5 +36,6 @@ export async function exploreNamed(name: string, bounds: Bounds): Promise<Explor
   if (scaleUpgrade !== undefined) return await explore(scaleUpgradeModel(scaleUpgrade), bounds)
   const syncer = SYNCER_WORLDS.find((world) => world.name === name)
   if (syncer !== undefined) return await explore(syncerModel(syncer), bounds)
+  if (name.includes(' under ')) return await (await import('../support/safeguards/as-world.ts')).exploreCell(name)
   throw new RangeError(`there is no world ${name}`)
 }

@@ -36,6 +36,8 @@ async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
 }
 
 test.runIf(needs('kubectl', 'git-history')).each([
+  ['Replace', '86295422'],
+  ['Restart', '86295422'],
   ['Restart', 'de236b8d'],
   ['Restart', 'a5922175'],
   ['Restart', '66ec31b0'],
@@ -77,7 +79,7 @@ test.runIf(needs('kubectl', 'git-history')).each([
   },
 )
 
-test.runIf(needs('git-history')).each(['de236b8d', 'a5922175'])(
+test.runIf(needs('git-history')).each(['86295422', 'de236b8d', 'a5922175'])(
   'a run of `kobe node maintain` that %s began can be resumed',
   async (commit) => {
     await using cleanup = new AsyncDisposableStack()

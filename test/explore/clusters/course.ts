@@ -82,7 +82,7 @@ export class Course {
 
   #nodeChanged(node: Stored, old: Stored): void {
     const { name } = node.metadata
-    const differs = (key: string): boolean => node.status.nodeInfo[key] !== old.status.nodeInfo[key]
+    const differs = (key: string): boolean => node.status?.nodeInfo?.[key] !== old.status?.nodeInfo?.[key]
     if (this.fate === 'returns' && (differs('bootID') || differs('kubeletVersion'))) this.#addTarget(name)
     if (isCordonedByKobe(node) && !isCordonedByKobe(old) && isReady(node))
       for (const listener of this.onCordon) listener(name)

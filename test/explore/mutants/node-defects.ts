@@ -2,6 +2,7 @@
 import type { PlantedDefect } from './planted-defect.ts'
 import { PODS_AND_DATA_DEFECTS } from './pods-and-data-defects.ts'
 import { PROVIDER_DEFECTS } from './provider-defects.ts'
+import { SAFEGUARD_DEFECTS } from './safeguard-defects.ts'
 import { SCALE_UPGRADE_DEFECTS } from './scale-upgrade-defects.ts'
 import { SERVICE_DEFECTS } from './service-defects.ts'
 
@@ -11,6 +12,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   ...PROVIDER_DEFECTS,
   ...PODS_AND_DATA_DEFECTS,
   ...SERVICE_DEFECTS,
+  ...SAFEGUARD_DEFECTS,
   ...SCALE_UPGRADE_DEFECTS,
   {
     name: 'nodes that are unavailable already do not count against the budget',

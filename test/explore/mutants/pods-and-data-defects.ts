@@ -19,8 +19,8 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'a replacement that has joined is not looked at',
       'limits/room',
-      "=== 'Removed' || batch?.surge)",
-      "=== 'Removed')",
+      'if (!letsPodsWait(facts)) return {}',
+      'if (batch?.surge) return { coming: nodesOf(going).map((node) => ({ ...restartedNode(node), metadata: { name: "new" } })) }',
       'rotation-small',
     ],
     ['a pod may not wait for its own node', 'limits/room', 'going.flatMap(restarted)', '[]', 'nodes-pinned'],
@@ -101,7 +101,7 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'a node that was kept for its data is a plain success',
       'run/plan-next',
-      'if (withData.length > 0)',
+      'if (kept !== undefined)',
       'if (false)',
       'rotation-volume',
     ],

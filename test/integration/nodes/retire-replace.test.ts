@@ -30,12 +30,12 @@ test.each([
     const agents: number[] = []
     const replace = scalingGroup(world, {}, nameOf)
     const command = (name: string) => {
-      agents.push(world.readyPods('agent').length)
+      agents.push(world.readyPods('agent').filter(({ spec }) => spec.nodeName !== name).length)
       return replace(name)
     }
     const { message } = await world.retire({ replaces: true, command })
     expect([message, world.commands]).toEqual(['5 nodes retired', OLD.map((node) => ({ node, short: [] }))])
-    expect([agents, world.readyPods('agent').length]).toEqual([[5, 5, 5, 5, 5], 5])
+    expect([agents, world.readyPods('agent').length]).toEqual([[4, 4, 4, 4, 4], 5])
     expect([world.cordoned(), world.marked(), world.excluded()]).toEqual([[], [], []])
   }),
 )

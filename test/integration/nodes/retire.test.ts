@@ -183,7 +183,7 @@ describe('a run is refused before any cordon', () => {
     withNewPool([{ name: 'ingress', kind: 'DaemonSet', replicas: 5, pod: ON_OLD_POOL }], (world) =>
       expectRefusal(
         world,
-        'DaemonSet default/ingress serves Service default/ingress, and has Ready pods only on chosen nodes',
+        'DaemonSet default/ingress serves Service default/ingress, and has Ready pods only on worker-1, worker-2, worker-3, worker-4',
       ),
     ))
 })

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { exploreNamed } from '../../explore/models.ts'
+import { SAFEGUARD_DEFECTS } from '../../explore/mutants/safeguard-defects.ts'
 import { SERVICE_DEFECTS } from '../../explore/mutants/service-defects.ts'
 import { exploreIn } from '../../explore/run-worlds.ts'
 
@@ -19,4 +20,9 @@ test.for(['N14', 'N15', 'N16', 'N17', 'N18'])('a planted defect is caught as a v
   const defect = SERVICE_DEFECTS.find(({ breaks }) => breaks === rule)!
   const [answer] = await exploreIn(defect.worlds.map((world) => ({ world, maxStates: 5_000, defect })))
   expect(answer?.exploration.violations[0]?.rule).toBe(rule)
+})
+
+test.for(SAFEGUARD_DEFECTS)('the table of safeguards catches the defect that $name', async (defect) => {
+  const [answer] = await exploreIn(defect.worlds.map((world) => ({ world, maxStates: 1, defect })))
+  expect(answer?.exploration.violations).not.toEqual([])
 })

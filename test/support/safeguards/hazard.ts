@@ -13,6 +13,8 @@ export interface Traits {
   readonly endsMachine: boolean
   /** Whether a successor gets the labels and taints that somebody set on its predecessor. */
   readonly copiesLabels: boolean
+  /** Whether a pod that comes back to a drained node stops the operation, as it does in a retirement. */
+  readonly promisesEmptyNodes?: boolean
 }
 
 export interface Expectation {

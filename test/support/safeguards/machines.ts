@@ -48,6 +48,36 @@ export const MACHINES = {
       keeps: { web: 1 },
     }),
   },
+  'a node falls silent during its drain': {
+    chosen: 1,
+    bystanders: 1,
+    apps: [statefulSet('db', 1, { script: { 'stop-delay': '20s' } })],
+    begin: (cell) => cell.onEviction(() => queueMicrotask(() => cell.script(cell.node('worker-1'), { power: 'off' }))),
+    expects: (way) => (leavesMachine(way) ? IS_NOT_EMPTY : { ends: 'either' }),
+  },
+  'the other daemon pods fail during the drain': {
+    chosen: 1,
+    bystanders: 1,
+    apps: [deployment('web', 2, { homes: [1, 2] }), daemonSet('ingress')],
+    begin(cell) {
+      let hasFailed = false
+      const fail = (): void => {
+        if (hasFailed) return
+        hasFailed = true
+        cell.onAdmission((pod) => {
+          if (appOf(pod) === 'ingress') pod.metadata.annotations = scripted({ 'no-image': 'true' })
+        })
+        for (const { spec, metadata } of cell.pods('ingress'))
+          if (spec.nodeName !== 'worker-1') cell.api.delete(PODS, metadata)
+      }
+      cell.onEviction(() => queueMicrotask(fail))
+    },
+    // A node that returns, or whose successor is still to come, is expected to bring the pod back.
+    expects: ({ fate }) =>
+      fate === 'returns' || fate === 'replacedBefore'
+        ? { ends: 'either' }
+        : { ends: 'stops', spares: ['worker-1'], keeps: { ingress: 1 }, names: [/ingress/] },
+  },
   "a member's node has just lost power": {
     chosen: 1,
     bystanders: 2,

@@ -30,6 +30,15 @@ const needsLabel = (way: Traits): Expectation =>
 const keepsData = ({ fate }: Traits): Expectation =>
   fate === 'returns' ? { ends: 'succeeds' } : { ends: 'stops', spares: ['worker-1'], names: [new RegExp(VOLUME)] }
 
+/** Two soft taints outweigh the one with which Kobe steers pods away from a drained node. */
+function repelOthers(cell: Cell): void {
+  const repel = (name: string): void =>
+    cell.taint(name, ...['busy', 'costly'].map((key) => ({ key, effect: 'PreferNoSchedule' })))
+  for (const { metadata } of cell.api.all(NODES))
+    if (metadata.name !== 'worker-1' && !cell.targets.has(metadata.name)) repel(metadata.name)
+  cell.onTarget(repel)
+}
+
 /** Stands in for a second scheduler, which places the pods of `app` by their label as the default one would. */
 function scheduleByLabel({ api, pods }: Cell): void {
   const fits = (node: Stored): boolean =>
@@ -100,18 +109,24 @@ export const PLACEMENT = {
       replacedBefore: { ends: 'stops', costs: 1, keeps: { ingress: 1 }, names: [/ingress/] },
       removed: { ends: 'stops', costs: 0, keeps: { ingress: 2 }, names: [/ingress/] },
     }),
+    begin(cell) {
+      cell.api.listeners.push(({ object: { kind, spec } }) => {
+        if (cell.way.fate === 'removed' && kind === 'Node' && spec.unschedulable)
+          cell.harm('a node was cordoned in vain')
+      })
+    },
   },
   'both replicas return to their node': {
     apps: [deployment('web', 2, { homes: [1, 1], pod: TOLERATES_CORDON, script: { 'ready-delay': '8s' } })],
-    begin(cell) {
-      // Two soft taints outweigh the one with which Kobe steers pods away from a drained node.
-      const repel = (name: string): void =>
-        cell.taint(name, ...['busy', 'costly'].map((key) => ({ key, effect: 'PreferNoSchedule' })))
-      for (const { metadata } of cell.api.all(NODES))
-        if (metadata.name !== 'worker-1' && !cell.targets.has(metadata.name)) repel(metadata.name)
-      cell.onTarget(repel)
-    },
+    begin: repelOthers,
     expects: () => ({ ends: 'stops', keeps: { web: 1 }, spares: ['worker-1'], names: [/default\/web/] }),
+  },
+  'a single pod keeps returning': {
+    apps: [deployment('solo', 1, { homes: [1], pod: TOLERATES_CORDON })],
+    begin: repelOthers,
+    // The pod may go down with its node, which the table does not judge, unless the operation promises an empty node.
+    expects: ({ promisesEmptyNodes }) =>
+      promisesEmptyNodes ? { ends: 'stops', spares: ['worker-1'], names: [/default\/solo/] } : { ends: 'succeeds' },
   },
   'a single pod tolerates the cordon': {
     apps: [

@@ -157,11 +157,20 @@ export const WAYS = {
   },
   'no-surge': { ...ROTATES, fate: 'replacedBefore', run: byOperator(rotation({ maxSurge: 0 })) },
   replace: {
-    ...{ fate: 'replacedBefore', endsMachine: true, copiesLabels: false },
+    ...{ fate: 'replacedBefore', endsMachine: true, copiesLabels: false, promisesEmptyNodes: true },
     run: byCommandLine(terminateInGroup, { replaces: true, hasCommand: true }),
   },
-  retire: { ...REMOVES, run: byCommandLine(terminate, { replaces: false, hasCommand: true }) },
-  empty: { ...REMOVES, endsMachine: false, run: byCommandLine(undefined, { replaces: false, hasCommand: false }) },
+  retire: {
+    ...REMOVES,
+    promisesEmptyNodes: true,
+    run: byCommandLine(terminate, { replaces: false, hasCommand: true }),
+  },
+  empty: {
+    ...REMOVES,
+    promisesEmptyNodes: true,
+    endsMachine: false,
+    run: byCommandLine(undefined, { replaces: false, hasCommand: false }),
+  },
   scale: { ...REMOVES, run: byOperator(({ chosen }) => ({ type: 'Scale', group: 'workers', nodes: chosen })) },
 } as const satisfies Readonly<Record<string, Way>>
 

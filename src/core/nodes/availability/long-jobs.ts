@@ -86,7 +86,9 @@ function cordonForJobs(facts: RunFacts, next: readonly ClusterNode[]): NodeActio
 function postponedUntil(facts: RunFacts, member: ClusterNode): number {
   const deadline = jobDeadline(facts, member) ?? 0
   const isCloudStack = facts.observed.operation.metadata.annotations?.[Annotation.requestedThrough] === 'cloudstack'
-  return isCloudStack ? Math.min(deadline, nodeDeadline(facts, facts.lock.startedAt)) : deadline
+  return isCloudStack
+    ? Math.min(deadline, nodeDeadline(facts, facts.lock.lastBatchAt ?? facts.lock.startedAt))
+    : deadline
 }
 
 export const isPostponed = (facts: RunFacts, member: ClusterNode): boolean =>

@@ -192,12 +192,16 @@ export const nodeNameOf = ({ spec }: TrimmedPod): string => spec?.nodeName ?? ''
 
 export const isLive = (pod: TrimmedPod): boolean => !isFinished(pod) && !isDeleting(pod)
 
+const nodeNames = memoize((nodes: SchedulingFacts['nodes']) => new Set(nodes.map(({ metadata }) => metadata.name)))
+
 /**
- * Returns true if the node is not Ready, or its machine is stopped or still booting. Its pods may keep their Ready
- * condition for a while.
+ * Returns true if the node is deleted or not Ready, or its machine is stopped or still booting. Its pods may keep their
+ * Ready condition for a while.
  */
-export function isNodeDown({ byName, entries }: RunFacts, name: string): boolean {
-  const { node, machine } = byName.get(name) ?? {}
+export function isNodeDown({ byName, entries, observed: { scheduling } }: RunFacts, name: string): boolean {
+  const member = byName.get(name)
+  if (member === undefined) return name !== '' && scheduling !== undefined && !nodeNames(scheduling.nodes).has(name)
+  const { node, machine } = member
   const entry = entries.get(name)
   const isBooting = entry?.stopped === true && entry.bootId === node?.bootId
   return isBooting || node?.ready === false || (machine !== undefined && machine.state !== 'Running')

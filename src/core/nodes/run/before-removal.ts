@@ -19,6 +19,7 @@ import { strandedProblem } from '../availability/recovery.ts'
 import { lastDaemonsProblem } from '../availability/served-daemons.ts'
 import { waitsForBatch } from '../availability/workload-health.ts'
 import { nodeNameOf, podsOn } from '../availability/workloads.ts'
+import { isRolledBack } from '../limits/repair.ts'
 import { whyNotEmptied } from '../limits/unreachable.ts'
 import type { ClusterNode } from '../model.ts'
 import { isFailedReplacement } from '../state/ledger.ts'
@@ -28,6 +29,7 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { batchDeadline, isServing } from '../state/run-facts.ts'
 import type { NextStep } from '../state/step-view.ts'
 import { failStep, truncate } from '../state/step-view.ts'
+import { letsPodsWait } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { timedOut } from './drain-step.ts'
 import { stopDaemons } from './stop-daemons.ts'
@@ -68,10 +70,12 @@ export const beforeRemoval = (facts: RunFacts, entry: BatchNode, member: Cluster
 
 /**
  * Returns false for a node that is down or broken. Keeping it would help no pod, and its own pods may be unable to move
- * until it is gone.
+ * until it is gone. A node that is rolled back before its replacement has joined counts as broken too.
  */
-const canTakePodsBack = (facts: RunFacts, member: ClusterNode): boolean =>
-  isServing(member) && !isSuspect(member) && !isFailedReplacement(facts.observed, member)
+function canTakePodsBack(facts: RunFacts, member: ClusterNode): boolean {
+  const isBroken = isSuspect(member) || isFailedReplacement(facts.observed, member)
+  return isServing(member) && !isBroken && !(letsPodsWait(facts) && isRolledBack(facts, member))
+}
 
 function keepMachine(facts: RunFacts, problem: Problem): NextStep {
   if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)

@@ -153,6 +153,13 @@ function soaking(facts: RunFacts, serviceSoak: Problem | undefined): Step | unde
   return problem && { ...holding('Waiting', problem, 'Info'), wakeAt: [facts.now + POLL_MS] }
 }
 
+/** Returns a step that waits for the soaks that remain after the last node, or undefined once they are over. */
+export const finalSoak = (facts: RunFacts): Step | undefined =>
+  soaking(
+    facts,
+    hasDisruptedService(facts) ? (serviceSoakProblem(facts, 'Trial') ?? finalSoakProblem(facts)) : undefined,
+  )
+
 /** Returns a node to the load balancers once its own checks have passed. */
 function readmitCheckedNodes(facts: RunFacts): Step | undefined {
   const actions = returnedNodes(facts).flatMap((watched) => {
@@ -185,7 +192,7 @@ function successMessage(facts: RunFacts, leftOut: number): string {
   return describeUnreported(selected, facts.lock.wanted ?? []) ?? 'every node was up to date'
 }
 
-function problemsAtEnd(facts: RunFacts): Problem[] {
+export function problemsAtEnd(facts: RunFacts): Problem[] {
   const isJudged = hasDisruptedService(facts)
   const ofPods = strandedProblem(facts) ?? unsettledDamage(facts) ?? (isJudged ? failingCheck(facts) : undefined)
   return [...(isJudged || returnedNodes(facts).length > 0 ? signalProblems(facts) : []), ...(ofPods ? [ofPods] : [])]
@@ -225,10 +232,7 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
   })
   if (kept !== undefined) return { ...fail(facts, kept), notes }
   const upToDate = done === 0 ? [note(NodeReason.UpToDate, message)] : []
-  const serviceSoak = hasDisruptedService(facts)
-    ? (serviceSoakProblem(facts, 'Trial') ?? finalSoakProblem(facts))
-    : undefined
-  return soaking(facts, serviceSoak) ?? { ...succeed(facts, message), notes: [...notes, ...upToDate] }
+  return finalSoak(facts) ?? { ...succeed(facts, message), notes: [...notes, ...upToDate] }
 }
 
 /**

@@ -12,11 +12,13 @@ import { missingData } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import type { ScaleTarget } from '../targets/scale-target.ts'
+import { finishScaleDown } from './remove-machines.ts'
 import { beginScaleDown, planScaleDown } from './scale-down.ts'
 import { beginScaleUp, planScaleUp } from './scale-up.ts'
 
 export function planScale(facts: RunFacts, scale: ScaleTarget): Step {
   if (facts.batch !== undefined) return planScaleDown(facts, scale, facts.batch)
+  if (scale.removingSince !== undefined) return cancelled(facts) ?? finishScaleDown(facts, scale)
   if (scale.creatingSince !== undefined) return planScaleUp(facts, scale)
   if (scale.to === scale.from) return succeed(facts, `group ${scale.group} already has ${plural(scale.to, 'node')}`)
   return cancelled(facts) ?? notYet(facts) ?? (scale.to > scale.from ? beginScaleUp : beginScaleDown)(facts, scale)

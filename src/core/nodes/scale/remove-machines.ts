@@ -3,11 +3,15 @@
 import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import { preflight } from '../batches/preflight.ts'
 import { dataProblem } from '../limits/local-data.ts'
 import type { ClusterNode } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
+import { finishBatch } from '../run/plan-batch.ts'
+import { finalSoak, problemsAtEnd } from '../run/plan-next.ts'
 import { deleteNode, terminateMachine } from '../run/terminate.ts'
+import { wait } from '../run/wait.ts'
 import type { MachineAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { setLock } from '../state/held-cluster.ts'
@@ -27,8 +31,8 @@ export function removeMachines(facts: RunFacts, scale: ScaleTarget, batch: Batch
     return { entry, member, ...removalStep(facts, scale, entry, member) }
   })
   if (views.length === 0) {
-    const size = facts.byGroup.get(scale.group)?.length ?? 0
-    return succeed(facts, `removed ${named(scale.nodes)}; group ${scale.group} has ${plural(size, 'node')}`)
+    const actions = [setLock(facts.observed.cluster, finishBatch(facts.lock, [], facts.now))]
+    return { actions, reason: NodeReason.Terminating, message: `removed ${named(scale.nodes)}` }
   }
   if (views.every(hasFailed)) return failBatch(facts, batch, views)
   const step = progress(facts, NodeReason.Terminating, views)
@@ -43,6 +47,14 @@ export function removeMachines(facts: RunFacts, scale: ScaleTarget, batch: Batch
     action?.kind === 'DeleteNode' && machineId !== undefined ? terminate(scale, name, machineId) : [],
   )
   return { ...step, actions: [...unlisted, ...(step.actions ?? [])] }
+}
+
+/** Ends a scale-down whose machines are gone. It succeeds only once the pods that went down with them are Ready again. */
+export function finishScaleDown(facts: RunFacts, scale: ScaleTarget): Step {
+  const problems = missingData(facts.observed) ? preflight(facts, []) : problemsAtEnd(facts)
+  const size = facts.byGroup.get(scale.group)?.length ?? 0
+  const message = `removed ${named(scale.nodes)}; group ${scale.group} has ${plural(size, 'node')}`
+  return problems.length > 0 ? wait(facts, problems) : (finalSoak(facts) ?? succeed(facts, message))
 }
 
 const terminate = ({ to }: ScaleTarget, node: string, machineId: string): MachineAction =>

@@ -4,7 +4,7 @@
  *
  *   Trial     while the first moved pod soaks on a changed node
  *   Drain     after the rest of that drain, before the drained nodes go down
- *   the end   after the last node, except in a scale-down, whose nodes all go at once
+ *   the end   after the last node
  *
  * A soak begins once the evicted workloads are Ready. Until then a failure means nothing, because Kobe may have evicted
  * Prometheus itself. Failures in the first two soaks are counted, because one bad replica among many makes a check fail

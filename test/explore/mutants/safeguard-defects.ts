@@ -1,0 +1,145 @@
+/**
+ * Defects to plant in the trial of new and staying nodes, and in the checks before a machine goes for good. Each is
+ * caught by a cell of the table of safeguards, and all are part of `npm run test:proofs`.
+ */
+import type { PlantedDefect } from './planted-defect.ts'
+import { breaking } from './pods-and-data-defects.ts'
+
+const TARGETS = 'availability/proof/targets'
+const REMOVAL = 'run/before-removal'
+const DAEMONS = 'run/stop-daemons'
+
+export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
+  ...breaking('N37', [
+    [
+      'a new node is no target',
+      TARGETS,
+      'if (!profile.launchesMachines ||',
+      'if (true ||',
+      'pods crash within the set soak under rotate',
+    ],
+    [
+      'a staying node is no target',
+      TARGETS,
+      'scale.nodes.includes(name) ?',
+      'true ?',
+      'pods crash within the set soak under scale',
+    ],
+    [
+      'a machine goes after the short soak of a restart',
+      'availability/proof/proof',
+      "facts.profile.fate === 'Returns' ?",
+      'true ?',
+      'pods crash within the default soak under rotate',
+    ],
+    [
+      'a rotation keeps its drained node from the pods',
+      'replace/plan-replace-batch',
+      '(lock.freeze ?? lock.suspicion)',
+      'lock.freeze',
+      'pods fail the service check under rotate',
+    ],
+    [
+      'a start-first pod does not wait for the trial',
+      'availability/records/records',
+      'evicts && !awaitsTrial(facts)',
+      'evicts',
+      'a start-first pod would crash under rollout',
+    ],
+    [
+      'a cordoned node is in service',
+      'state/in-service',
+      'if (node.isCordoned &&',
+      'if (false &&',
+      'targets are cordoned under no-surge',
+    ],
+    [
+      'a replacement predicts no label',
+      'limits/successor-labels',
+      "if (facts.profile.fate !== 'Replaced' || scheduling === undefined) return stored",
+      'return stored',
+      'pods need a label of the old nodes under replace',
+    ],
+    [
+      'a flapping pod stands in for a successor',
+      'availability/workload-health',
+      ' + countReadyFlapping(record, pods.ready)',
+      '',
+      'a flapping pod hides a failed successor under scale',
+    ],
+    [
+      'the last pods go down with the node that they returned to',
+      'run/drain-step',
+      'if (returned !== undefined) return returned',
+      '',
+      'both replicas return to their node under rollout',
+    ],
+  ]),
+  ...breaking('N38', [
+    [
+      'a retirement ends a machine with a pod on it',
+      REMOVAL,
+      'facts.profile.leavesNoPod &&',
+      'false &&',
+      'a single pod keeps returning under retire',
+    ],
+    [
+      'a machine goes before its pods are Ready elsewhere',
+      REMOVAL,
+      'canTakePodsBack(facts, member) ?',
+      'false ?',
+      'successors start slowly under no-surge',
+    ],
+    [
+      "a machine goes with a Service's last DaemonSet pod",
+      REMOVAL,
+      'return problem && keepMachine(facts, problem)',
+      'return undefined',
+      'the other daemon pods fail during the drain under scale',
+    ],
+    [
+      "a node with a Service's last DaemonSet pod is drained in vain",
+      'batches/preflight',
+      '    foreseenDaemonsProblem(facts, going),\n',
+      '',
+      'a served daemon fits only old nodes under scale',
+    ],
+    [
+      'DaemonSet pods get no signal',
+      REMOVAL,
+      ' ?? stopDaemons(facts, entry, member)',
+      '',
+      'a log shipper has to flush under rotate',
+    ],
+    [
+      'DaemonSet pods are not waited for',
+      DAEMONS,
+      '!isOverdue(pod, now)',
+      'isLive(pod)',
+      'a log shipper has to flush under scale',
+    ],
+    [
+      'critical DaemonSet pods are evicted',
+      DAEMONS,
+      '!isCritical(pod) && ',
+      '',
+      'a log shipper has to flush under retire',
+    ],
+  ]),
+  ...breaking('N39', [
+    [
+      'a node that falls silent in its drain is called empty',
+      REMOVAL,
+      'return why === undefined ?',
+      'return true ?',
+      'a node falls silent during its drain under empty',
+    ],
+    [
+      'an unreachable node holds up the others',
+      'limits/left-out',
+      'if (unreachable !== undefined)',
+      'if (false)',
+      'a node of the pool is unreachable under empty',
+    ],
+  ]),
+]
