@@ -41,7 +41,9 @@ function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
     case 'CreateJob':
       throw new TypeError('this cluster has no hooks')
     case 'SuspectNode':
-      throw new TypeError('a rotation changes no node in place')
+      return action.change === 'Cordon'
+        ? set({ cordon: 'foreign', suspect: 'Cordoned' })
+        : changeHost(world, host.name, { node: releasedNode(node) })
     case 'CarryOver':
       return set({ labels: { ...node.labels, ...action.labels }, taints: action.taints })
     case 'LabelNode':

@@ -36,7 +36,9 @@ function podObject(service: Service, pod: Pod, now: number): TrimmedPod {
     ...(trouble === 'pinned' && { nodeSelector: { 'kubernetes.io/hostname': home } }),
   })
   const deletion = !isLive(pod) && { deletionTimestamp: formatTimestamp(now) }
-  const metadata = { ...object.metadata, uid: uidOf(pod), ...deletion }
+  // A DaemonSet's pod has the UID of its predecessor here, so its last eviction would never end. The table of safeguards has that eviction.
+  const annotations = kind === 'DaemonSet' && { annotations: { [Annotation.evictDaemon]: 'false' } }
+  const metadata = { ...object.metadata, uid: uidOf(pod), ...deletion, ...annotations }
   return { ...object, metadata, ...(pod.state !== 'Unschedulable' && { status: statusOf(service, pod) }) }
 }
 

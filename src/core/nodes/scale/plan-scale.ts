@@ -18,8 +18,8 @@ import { beginScaleUp, planScaleUp } from './scale-up.ts'
 
 export function planScale(facts: RunFacts, scale: ScaleTarget): Step {
   if (facts.batch !== undefined) return planScaleDown(facts, scale, facts.batch)
-  if (scale.removingSince !== undefined) return cancelled(facts) ?? finishScaleDown(facts, scale)
   if (scale.creatingSince !== undefined) return planScaleUp(facts, scale)
+  if (scale.removingSince !== undefined) return cancelled(facts) ?? finishScaleDown(facts, scale)
   if (scale.to === scale.from) return succeed(facts, `group ${scale.group} already has ${plural(scale.to, 'node')}`)
   return cancelled(facts) ?? notYet(facts) ?? (scale.to > scale.from ? beginScaleUp : beginScaleDown)(facts, scale)
 }
