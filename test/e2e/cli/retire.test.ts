@@ -3,7 +3,9 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { expectEnd, installCli, type MaintainWorld, startMaintainWorld } from '../../support/harness/maintain-world.ts'
 
 let cli: string
@@ -30,6 +32,24 @@ describe.concurrent('kobe node retire', { timeout: 300_000 }, () => {
     await expectEnd(world.shell('kobe node check --label pool=typo'), 2, 'no node matches the selector')
     await expectEnd(world.shell('kobe node check --node worker-2'), 0, 'Restarting 1 worker')
     expect([world.ran(), await world.leftovers()]).toEqual([[], []])
+  })
+
+  test('does not call an unreachable node empty until its machine is said to be off', async () => {
+    await using world = await startMaintainWorld(cli)
+    const annotations = { [NODE_ANNOTATIONS.power]: 'off' }
+    await world.client.patch(NODES, { name: 'worker-1' }, { type: 'merge', body: { metadata: { annotations } } })
+    await expect.poll(async () => hasReadyCondition(await world.node('worker-1')), { timeout: 120_000 }).toBe(false)
+    await expectEnd(retire(world, '--node worker-1 --dry-run -- true'), 0, 'your command must end its machine')
+    const stopped = await expectEnd(
+      retire(world, '--node worker-1'),
+      9,
+      'may still run there',
+      '--assume-done worker-1',
+    )
+    expect(stopped).not.toContain('may be deleted')
+    await expectEnd(retire(world, '--resume'), 9, 'switch its machine off first')
+    await expectEnd(retire(world, '--resume --assume-done worker-1'), 0, 'may be deleted: worker-1.')
+    expect(await world.cordoned()).toEqual(['worker-1'])
   })
 
   test('passes the provider ID, names a late joiner, and runs no command twice', async () => {

@@ -40,6 +40,11 @@ export class Departures {
     this.#context = context
     this.#shortThrough = shortThrough
     if (course.fate !== 'returns') course.onTakeDown.push((node) => this.#goes(node))
+    // The next replacement of a node has the name of the one that failed, and is another machine.
+    course.onTarget.push((node) => {
+      this.#gone.delete(node)
+      for (const key of this.#flushed) if (key.endsWith(` ${node}`)) this.#flushed.delete(key)
+    })
     api.listeners.push(({ type, object }) => {
       if (type === 'EVICTED' && isDaemon(object)) this.#daemonEvicted(object)
       else if (type === 'EVICTED') this.#evicted(object)

@@ -34,6 +34,8 @@ export interface Expectation {
   readonly givesBack?: boolean
   /** What the result of a stop must say. */
   readonly names?: readonly RegExp[]
+  /** What the result of a success must say. */
+  readonly reports?: readonly RegExp[]
   /** What one line of the plan must say, for each entry. Only the runs of the command line make a plan here. */
   readonly foretells?: readonly RegExp[]
   /** What no message may say, during the run or at its end. */
@@ -49,6 +51,7 @@ export interface Settings {
   readonly nodeTimeout?: string
   readonly soak?: string
   readonly drainTimeout?: string
+  readonly jobTimeout?: string
   readonly loadBalancerDelay?: string
   readonly maxUnavailable?: number
 }

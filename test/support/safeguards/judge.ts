@@ -93,11 +93,12 @@ export class Judge {
 
   #untruths(ending: Ending): string[] {
     const { chosen, wentDown, messages } = this.#cell
-    const { ends, names = [], foretells = [], neverSays } = this.#expected
+    const { ends, names = [], reports = [], foretells = [], neverSays } = this.#expected
     const result = stringsIn([ending.message, ending.result, ending.hold, ending.nodes])
     const unsaid = (patterns: readonly RegExp[], lines: readonly string[]): RegExp[] =>
       patterns.filter((pattern) => !lines.some((line) => pattern.test(line)))
     const ofSuccess = [
+      ...unsaid(reports, result).map((pattern) => `the result does not say ${pattern}`),
       ...(ends === 'stops' ? ['the operation reports a success, but had to stop'] : []),
       ...chosen.filter((name) => !wentDown.includes(name)).map((name) => `the success leaves ${name} undone`),
     ]

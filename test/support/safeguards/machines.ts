@@ -8,6 +8,7 @@ import { daemonSet, deployment, type Expectation, type Hazard, statefulSet, type
 
 const WEB = deployment('web', 2)
 const DATABASE = statefulSet('db', 1, { budget: { name: 'db', spec: { minAvailable: 1 } } })
+const CRITICAL = { priorityClassName: 'system-node-critical', priority: 2_000_001_000 }
 const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers'
 const SUCCEEDS: Expectation = { ends: 'succeeds', keeps: { web: 1 } }
 /** A pod that is not Ready, or a remedy that speaks of one, does not tell the user that the node is the cause. */
@@ -105,11 +106,7 @@ export const MACHINES = {
     expects: () => ({ ...SUCCEEDS, neverSays: /provider (lists no|does not list)/ }),
   },
   'a log shipper has to flush': {
-    apps: [
-      WEB,
-      daemonSet('shipper', { script: { 'stop-delay': '10s' } }),
-      daemonSet('network', { pod: { priorityClassName: 'system-node-critical', priority: 2_000_001_000 } }),
-    ],
+    apps: [WEB, daemonSet('shipper', { script: { 'stop-delay': '10s' } }), daemonSet('network', { pod: CRITICAL })],
     begin(cell) {
       const shippers = new Map(cell.pods('shipper').map(({ spec, metadata }) => [spec.nodeName, metadata.uid]))
       const evictedFrom: string[] = []
@@ -129,6 +126,33 @@ export const MACHINES = {
       })
     },
     expects: () => SUCCEEDS,
+  },
+  'daemons opt in, opt out and refuse': {
+    chosen: 1,
+    bystanders: 1,
+    apps: [
+      deployment('web', 2, { homes: [1, 2] }),
+      daemonSet('critical', { pod: CRITICAL }),
+      daemonSet('stays'),
+      daemonSet('guarded', { budget: { name: 'guarded', spec: { minAvailable: 9 } } }),
+    ],
+    begin(cell) {
+      const annotate = (app: string, annotations: object): void => {
+        for (const { metadata } of cell.pods(app)) cell.api.patch(PODS, metadata, { metadata: { annotations } })
+      }
+      annotate('critical', { 'kobe.kunobi.ninja/evict-before-termination': 'true' })
+      annotate('stays', { 'cluster-autoscaler.kubernetes.io/enable-ds-eviction': 'false' })
+      const evicted = new Set<string>()
+      cell.onEviction((pod) => appOf(pod) !== 'web' && evicted.add(appOf(pod)))
+      cell.onEnd(() => {
+        const apps = [...evicted].join()
+        if (apps !== (cell.way.endsMachine ? 'critical' : '')) cell.harm(`the evicted DaemonSets are [${apps}]`)
+      })
+    },
+    expects: ({ endsMachine }) => ({
+      ...SUCCEEDS,
+      reports: endsMachine ? [/could not be stopped first: default\/guarded-.*budget/] : [],
+    }),
   },
   'a daemon has a broken revision': {
     chosen: 1,

@@ -116,6 +116,19 @@ export const PLACEMENT = {
       })
     },
   },
+  'a served daemon fits only one node': {
+    chosen: 1,
+    bystanders: 1,
+    apps: [daemonSet('ingress', { pod: { nodeSelector: OLD_TYPE } })],
+    prepare: labelChosen(OLD_TYPE),
+    // No replacement can show that it lacks the pod before the only machine has gone.
+    expects: byFate({
+      returns: { ends: 'succeeds' },
+      replacedAfter: { ends: 'stops', costs: 0, keeps: { ingress: 1 }, names: [/ingress/] },
+      replacedBefore: { ends: 'succeeds', reports: [/Down: .*default\/ingress/], foretells: [/ingress/] },
+      removed: { ends: 'stops', costs: 0, keeps: { ingress: 1 }, names: [/ingress/] },
+    }),
+  },
   'both replicas return to their node': {
     apps: [deployment('web', 2, { homes: [1, 1], pod: TOLERATES_CORDON, script: { 'ready-delay': '8s' } })],
     begin: repelOthers,

@@ -41,6 +41,7 @@ function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: 
     nodeTimeout = NODE_TIMEOUT,
     soak,
     drainTimeout,
+    jobTimeout,
     loadBalancerDelay,
     maxUnavailable = 1,
   } = hazard.settings ?? {}
@@ -52,7 +53,11 @@ function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: 
     nodeGroups: cluster.spec.nodeGroups.map((group: Stored) =>
       group.type === 'worker' ? { ...group, settings, maxUnavailable } : group,
     ),
-    drain: { timeout: drainTimeout ?? null, loadBalancerDelay: loadBalancerDelay ?? null },
+    drain: {
+      timeout: drainTimeout ?? null,
+      loadBalancerDelay: loadBalancerDelay ?? null,
+      waitCompleted: jobTimeout ? { timeout: jobTimeout } : null,
+    },
     pace: { soakTime: soak ?? null },
     healthChecks: check ? [{ name: 'signal', type: 'command', role: check.role }] : [],
   }

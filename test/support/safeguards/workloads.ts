@@ -111,6 +111,19 @@ export const WORKLOADS = {
     },
     expects: succeedsWith({ web: 1 }),
   },
+  'a long job outlasts its own timeout': {
+    apps: [deployment('web', 2), deployment('job', 1, { kind: 'Job', script: { 'run-for': '10h' } })],
+    settings: { drainTimeout: '30s', jobTimeout: '2m' },
+    begin(cell) {
+      const [job] = cell.pods('job')
+      const until = cell.clock.now() + 120_000
+      cell.api.patch(PODS, job.metadata, { metadata: { labels: { 'kobe.kunobi.ninja/drain': 'wait-completed' } } })
+      cell.onEviction(
+        (pod) => appOf(pod) === 'job' && cell.clock.now() < until && cell.harm('the long job was evicted early'),
+      )
+    },
+    expects: () => ({ ends: 'succeeds', keeps: { web: 1 }, reports: [/Ended while running: Job default\/job/] }),
+  },
   'a long job outlasts the timeouts': {
     apps: [deployment('web', 2), deployment('job', 1, { kind: 'Job', script: { 'run-for': '10h' } })],
     settings: { drainTimeout: '30s', nodeTimeout: '2m' },

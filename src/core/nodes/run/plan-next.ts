@@ -194,8 +194,9 @@ function successMessage(facts: RunFacts, leftOut: number): string {
 
 export function problemsAtEnd(facts: RunFacts): Problem[] {
   const isJudged = hasDisruptedService(facts)
+  const hasChangedNodes = facts.profile.fate === 'Returns' && returnedNodes(facts).length > 0
   const ofPods = strandedProblem(facts) ?? unsettledDamage(facts) ?? (isJudged ? failingCheck(facts) : undefined)
-  return [...(isJudged || returnedNodes(facts).length > 0 ? signalProblems(facts) : []), ...(ofPods ? [ofPods] : [])]
+  return [...(isJudged || hasChangedNodes ? signalProblems(facts) : []), ...(ofPods ? [ofPods] : [])]
 }
 
 /** The reasons for leaving a node out that make the operation fail, because its machine must not be deleted. */

@@ -18,7 +18,7 @@ import { unreadyHint } from '../batches/preflight.ts'
 import { describeGaps, namesOfOngoingGaps } from '../gaps/report-gaps.ts'
 import type { LeftOut } from '../limits/left-out.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
-import { hasDisruptedService } from '../limits/repair.ts'
+import { hasDisrupted, hasDisruptedService } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import { excludingDaemons } from '../neighbours/guards.ts'
 import { activeChecks } from '../state/checks.ts'
@@ -83,7 +83,7 @@ function headline(facts: RunFacts, outcome: Outcome): string | undefined {
 function missingProof(facts: RunFacts, { phase }: Outcome): string | undefined {
   const { profile, lock } = facts
   // Staying nodes have no change of their own, so they need a proof only if pods had to move.
-  const needsProof = profile.fate === 'Removed' ? lock.evicted : (lock.changed ?? (profile.leavesNoPod && lock.batches))
+  const needsProof = { Returns: lock.changed, Replaced: hasDisrupted(facts), Removed: lock.evicted }[profile.fate]
   return phase === 'Succeeded' && needsProof && lacksProof(facts)
     ? `Not proven: no pod that Kobe moved has run on a ${profile.words.target}`
     : undefined

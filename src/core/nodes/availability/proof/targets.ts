@@ -77,13 +77,13 @@ export function isNewOnItsNode(facts: RunFacts, pod: TrimmedPod): boolean {
 
 /**
  * Returns the replacements that have gone into service for the running batch, and are not recorded as targets yet. A
- * repair and a rollback get no targets, because a trial would only delay the end of an outage.
+ * rollback gets no targets, because a trial would only delay the end of an outage.
  */
 export function newReplacements(facts: RunFacts): ClusterNode[] {
   const { profile, batch, lock, observed, entries } = facts
   if (!profile.launchesMachines || batch === undefined || lock.suspicion !== undefined) return []
   const group = facts.byGroup.get(batch.group) ?? []
-  if ((lock.repairs ?? 0) > (lock.batches ?? 0) || group.some((one) => isRolledBack(facts, one))) return []
+  if (group.some((one) => isRolledBack(facts, one))) return []
   const { changed = [] } = lock
   // A full list drops its oldest names, and those nodes must not be added again and again.
   const since = changed.length < MAX_RECORDED ? 0 : momentOf(batch.startedAt, 0)

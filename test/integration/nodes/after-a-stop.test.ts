@@ -1,0 +1,157 @@
+/** What a user does after a safeguard has stopped an operation. `safeguards.test.ts` has the stops themselves. */
+import { describe, expect, test } from 'vitest'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import type { Stored } from '../../explore/clusters/api-server.ts'
+import { CLUSTER, type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
+import type { Cell } from '../../support/safeguards/cell.ts'
+import { deployment, type Hazard } from '../../support/safeguards/hazard.ts'
+import { HAZARDS } from '../../support/safeguards/hazards.ts'
+import { runCell } from '../../support/safeguards/run-cell.ts'
+import { WAYS, type WayName } from '../../support/safeguards/ways.ts'
+
+const OPERATION = { name: 'operation', namespace: CLUSTER.namespace }
+
+/** Runs the hazard under the way, and then `act`. Returns what the judge of the table finds over the whole time. */
+async function afterStop(
+  hazard: Hazard,
+  name: WayName,
+  act: (stopped: Stored, cell: Cell, world: MessyWorld) => Promise<Stored>,
+): Promise<readonly string[]> {
+  const way = WAYS[name]
+  const run = async (world: MessyWorld, cell: Cell) => await act(await way.run(world, cell, hazard), cell, world)
+  return (await runCell(hazard, { ...way, run })).findings
+}
+
+async function unfreeze({ api, clock }: Cell): Promise<Stored> {
+  for (const { metadata } of api.all(CONFIG_MAPS))
+    if (metadata.labels?.[Label.trigger] === 'freeze') api.delete(CONFIG_MAPS, metadata)
+  const status = (): Stored => api.get(NODE_OPERATIONS, OPERATION).status
+  const deadline = clock.now() + 20 * MINUTE_MS
+  do await clock.advance(5_000)
+  while (status().phase === 'Running' && clock.now() < deadline)
+  await clock.advance(5_000)
+  return status()
+}
+
+const cordoned = ({ api }: Cell): string[] =>
+  api.all(NODES).flatMap(({ metadata, spec }) => (spec.unschedulable ? metadata.name : []))
+
+const workers = ({ machines }: Cell): string[] =>
+  [...machines()].flatMap(([name, { type }]) => (type === 'worker' ? name : []))
+
+/** Pods crash on every target until `isBad` is cleared. */
+function badImage(state: { isBad: boolean }, ends: 'succeeds' | 'stops'): Hazard {
+  return {
+    apps: [deployment('web', 2)],
+    begin: (cell) => cell.onPodOnTarget((pod) => state.isBad && cell.script(pod, { 'crash-after': '10s' })),
+    expects: () => ({ ends, keeps: { web: 1 } }),
+  }
+}
+
+describe.each(['rotate', 'group', 'no-surge'] as const)('a frozen %s', (way) => {
+  test('replaces its suspect machine when it is resumed, and finishes', async () => {
+    const state = { isBad: true }
+    const findings = await afterStop(badImage(state, 'succeeds'), way, async ({ phase }, cell) => {
+      const [suspect = ''] = cordoned(cell)
+      const { uid } = cell.node(suspect).metadata
+      expect([phase, cell.targets.has(suspect)]).toEqual(['Frozen', true])
+      state.isBad = false
+      const status = await unfreeze(cell)
+      expect([status.message, status.counts.done]).toEqual(['2 nodes replaced', 2])
+      expect([cordoned(cell), workers(cell).length, cell.node(suspect)?.metadata.uid === uid]).toEqual([[], 2, false])
+      return status
+    })
+    expect(findings).toEqual([])
+  })
+
+  test('loses no further old machine when it is resumed with the same image', async () => {
+    const findings = await afterStop(badImage({ isBad: true }, 'stops'), way, async (_frozen, cell) => {
+      const status = await unfreeze(cell)
+      expect(status).toMatchObject({ phase: 'Frozen', message: expect.stringContaining('Suspect: ') })
+      expect(workers(cell).filter((name) => cell.chosen.includes(name))).toHaveLength(way === 'no-surge' ? 1 : 2)
+      return status
+    })
+    expect(findings).toEqual([])
+  })
+
+  test('is rolled back to the former image, and leaves no machine behind', async () => {
+    const state = { isBad: true }
+    const findings = await afterStop(badImage(state, 'stops'), way, async (frozen, cell, world) => {
+      const { api, clock } = cell
+      const [{ from }] = api.get(MANAGED_CLUSTERS, CLUSTER).status.imageChanges
+      state.isBad = false
+      api.patch(NODE_OPERATIONS, OPERATION, { spec: { cancel: true } })
+      await clock.advance(30_000)
+      const nodeGroups = [{ ...api.get(MANAGED_CLUSTERS, CLUSTER).spec.nodeGroups[0], settings: { image: from } }]
+      api.patch(MANAGED_CLUSTERS, CLUSTER, { spec: { nodeGroups } })
+      const { phase } = await world.operate({ strategy: 'Replace', restart: undefined })
+      const images = workers(cell).map((name) => cell.machines().get(name)?.settings.image)
+      expect([phase, images, cordoned(cell)]).toEqual(['Succeeded', [from, from], []])
+      return frozen
+    })
+    expect(findings).toEqual([])
+  })
+
+  test('keeps a new node that came up cordoned, and goes on once somebody uncordons it', async () => {
+    const state = { isBad: true }
+    const hazard: Hazard = {
+      apps: [deployment('web', 2)],
+      begin: (cell) => cell.onTarget((name) => state.isBad && cell.patchNode(name, { spec: { unschedulable: true } })),
+      expects: () => ({ ends: 'succeeds', keeps: { web: 1 } }),
+    }
+    const findings = await afterStop(hazard, way, async (_frozen, cell) => {
+      const [name = ''] = cordoned(cell)
+      const wentDown = [...cell.wentDown]
+      expect((await unfreeze(cell)).message).toContain(`the new node ${name} is cordoned`)
+      expect(cell.wentDown).toEqual(wentDown)
+      state.isBad = false
+      cell.patchNode(name, { spec: { unschedulable: null } })
+      return await unfreeze(cell)
+    })
+    expect(findings).toEqual([])
+  })
+})
+
+test('a scale-down with a failed trial leaves the cluster Running, with only the suspect node cordoned', async () => {
+  const findings = await afterStop(badImage({ isBad: true }, 'stops'), 'scale', async (status, cell) => {
+    const taints = cell.api.all(NODES).flatMap(({ spec }) => spec.taints ?? [])
+    expect([status.phase, status.result.suspects, cell.wentDown]).toEqual(['Failed', cordoned(cell), []])
+    expect([cordoned(cell).length, taints.filter(({ key }) => key === Label.rotation)]).toEqual([1, []])
+    expect(cell.api.get(MANAGED_CLUSTERS, CLUSTER).status.state).toBe('Running')
+    return status
+  })
+  expect(findings).toEqual([])
+})
+
+test('a resumed retirement still knows that the new nodes lack a label', async () => {
+  const hazard = HAZARDS['pods need a label of the old nodes']
+  const findings = await afterStop(hazard, 'replace', async (_stopped, cell, world) => {
+    const resumed = await WAYS.replace.run(world, cell, hazard)
+    expect(resumed.message).toContain('the new nodes so far lack the label example.com/disk=ssd')
+    return resumed
+  })
+  expect(findings).toEqual([])
+})
+
+test('through the CloudStack API, a long job fails the operation after nodeTimeout, and is not evicted', async () => {
+  const hazard: Hazard = {
+    apps: [deployment('job', 1, { kind: 'Job', script: { 'run-for': '10h' } })],
+    settings: { drainTimeout: '30s', nodeTimeout: '2m' },
+    begin({ api, pods }) {
+      api.patch(PODS, pods('job')[0].metadata, {
+        metadata: { labels: { 'kobe.kunobi.ninja/drain': 'wait-completed' } },
+      })
+      const annotations = { [Annotation.requestedThrough]: 'cloudstack' }
+      api.listeners.push(({ type, object }) => {
+        if (type === 'ADDED' && object.kind === 'NodeOperation')
+          queueMicrotask(() => api.patch(NODE_OPERATIONS, OPERATION, { metadata: { annotations } }))
+      })
+    },
+    expects: () => ({ ends: 'stops', spares: ['worker-1'], givesBack: true, names: [/job-\S+ must finish first/] }),
+  }
+  expect(await afterStop(hazard, 'scale', async (status) => status)).toEqual([])
+})
