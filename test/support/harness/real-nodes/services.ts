@@ -28,6 +28,8 @@ export interface Service {
   readonly onOneNode?: boolean
   /** Whether its server resolves a name for each request, and answers 503 if that fails. Its probe does not notice. */
   readonly usesDns?: boolean
+  /** Shell commands that run before its server starts. They find the node's /var/lib/machine at /machine. */
+  readonly prelude?: string
   /** Whether it has a disruption budget, which allows one unavailable pod. */
   readonly hasBudget?: boolean
   readonly annotations?: Readonly<Record<string, string>>
@@ -126,7 +128,9 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n'
 END
 `
 
-function render({ name, kind, pods, startSeconds, onOneNode, usesDns, annotations }: Service): object[] {
+export const MACHINE_VOLUME = { name: 'machine', hostPath: { path: '/var/lib/machine', type: 'DirectoryOrCreate' } }
+
+function render({ name, kind, pods, startSeconds, onOneNode, usesDns, prelude, annotations }: Service): object[] {
   const labels = { app: name }
   const selector = { matchLabels: labels }
   const isDaemon = kind === 'DaemonSet'
@@ -135,7 +139,8 @@ function render({ name, kind, pods, startSeconds, onOneNode, usesDns, annotation
   const container = {
     name: 'server',
     image: 'busybox:1.35',
-    command: ['sh', '-c', `${page}trap exit TERM; ${serve} & wait`],
+    command: ['sh', '-c', `${page}trap exit TERM; ${prelude ?? ''}\n${serve} & wait`],
+    volumeMounts: prelude && [{ name: MACHINE_VOLUME.name, mountPath: '/machine' }],
     ports: [{ containerPort: PORT, hostPort: isDaemon ? PORT : undefined }],
     readinessProbe: startSeconds > 0 ? { tcpSocket: { port: PORT }, periodSeconds: 1 } : undefined,
     lifecycle: { preStop: { sleep: { seconds: STOP_SECONDS } } },
@@ -144,7 +149,11 @@ function render({ name, kind, pods, startSeconds, onOneNode, usesDns, annotation
   const podAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] }
   const template = {
     metadata: { labels },
-    spec: { containers: [container], affinity: onOneNode ? { podAffinity } : undefined },
+    spec: {
+      containers: [container],
+      volumes: prelude && [MACHINE_VOLUME],
+      affinity: onOneNode ? { podAffinity } : undefined,
+    },
   }
   const spec = { selector, template, replicas: isDaemon ? undefined : pods }
   const apiVersion = kind === 'Database' ? 'example.com/v1' : 'apps/v1'

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # A driver for examples/webhook-server.ts that switches the nodes of the test cluster in $CLUSTER_DIR. An offering is a memory limit.
 # A node with a file `dead` in its folder is powered on and never boots; one with `deleted` is not listed.
-# A created machine boots as the next free nodeN, so its name and that of its Node differ. An image is only a label.
+# A created machine boots as the next free nodeN, so its name and that of its Node differ. An image is only a name,
+# which pods can read from the machine's /var/lib/machine/image.
 set -eu
 cluster() { "$(dirname "$(realpath "$0")")/../../../../scripts/cluster/cluster.sh" "$1" "$CLUSTER_DIR" "${@:2}"; }
 
@@ -21,6 +22,8 @@ case $1 in
     new=$(mktemp -d "$CLUSTER_DIR/new.XXXXXX")
     chmod 755 "$new"
     echo "$2 ${KOBE_IMAGE-v1}" >"$new/created"
+    mkdir -p "$new/var/lib/machine"
+    echo "${KOBE_IMAGE-v1}" >"$new/var/lib/machine/image"
     echo "${KOBE_OFFERING-8G}" >"$new/memory"
     # The rename fails for a folder that is in use, so concurrent calls get different numbers.
     for n in {1..200}; do ! mv -T "$new" "$CLUSTER_DIR/node$n" 2>/dev/null || break; done
