@@ -34,3 +34,12 @@ test('a notification has the gaps even if its message is cut', () => {
   expect(last?.message).toContain('Without a Ready pod: Service default/s49 for 59s')
   expect([last?.message.length, last?.gaps?.items?.length, last?.gaps?.omitted]).toEqual([1_000, 5, 49])
 })
+
+test('a gap that begins when the previous one ends is reported as one gap', () => {
+  const at = (seconds: number) => new Date(Date.parse(since) + seconds * 1000).toISOString()
+  const parts = [0, 45, 100].map((start) => gap('shop', { since: at(start), seconds: 45 }))
+  expect(finalGaps({ items: parts, watchedUntil: since }, now).items).toMatchObject([
+    { since, seconds: 90 },
+    { since: at(100), seconds: 45 },
+  ])
+})

@@ -19,9 +19,24 @@ export const longestFirst = (gaps: readonly RecordedGap[], now: number): Recorde
 
 export const withoutForecast = ({ forecast: _internal, ...record }: GapRecord): GapRecord => record
 
+/** Joins the parts of one gap. A lost node can split a gap, because the time of its loss is learned in stages. */
+function joined(gaps: readonly RecordedGap[], now: number): RecordedGap[] {
+  const byEnd = new Map<string, RecordedGap>()
+  const keyAt = ({ uid, loses }: RecordedGap, at: number): string => `${uid}/${loses}/${at}`
+  for (const gap of gaps.toSorted((a, b) => momentOf(a.since, now) - momentOf(b.since, now))) {
+    const start = momentOf(gap.since, now)
+    const seconds = secondsOf(gap, now)
+    const earlier = byEnd.get(keyAt(gap, start))
+    byEnd.delete(keyAt(gap, start))
+    const whole = earlier && { ...earlier, ongoing: gap.ongoing, seconds: secondsOf(earlier, now) + seconds }
+    byEnd.set(keyAt(gap, start + seconds * 1000), whole ? omitUndefined<RecordedGap>(whole) : gap)
+  }
+  return [...byEnd.values()]
+}
+
 /** Returns the record to store when an operation ends, with at most `most` gaps. Ongoing gaps are kept first, and then the longest. */
 export function finalGaps(record: GapRecord, now: number, most = MAX_LISTED): GapRecord {
-  const all = longestFirst(record.items ?? [], now).sort((a, b) => Number(!a.ongoing) - Number(!b.ongoing))
+  const all = longestFirst(joined(record.items ?? [], now), now).sort((a, b) => Number(!a.ongoing) - Number(!b.ongoing))
   return omitUndefined<GapRecord>({
     ...withoutForecast(record),
     items: bounded(
