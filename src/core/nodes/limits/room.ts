@@ -91,10 +91,15 @@ function futureRoom(facts: RunFacts, going: readonly ClusterNode[]): Pick<Placem
 
 /**
  * Returns true if the node is up and its drain is about to evict pods. Other nodes are not checked for room, because
- * placing pods is expensive in a large cluster.
+ * placing pods is expensive in a large cluster. A drain that has timed out before it tried a pod counts too, so that
+ * its failure names the lack of room that paused it.
  */
-const isAboutToEvict = (member: ClusterNode): boolean =>
-  isServing(member) && (member.drain?.outcome ?? 'InProgress') === 'InProgress' && member.drain?.actions?.length !== 0
+function isAboutToEvict(member: ClusterNode): boolean {
+  const { outcome = 'InProgress', actions, blockers } = member.drain ?? {}
+  if (!isServing(member)) return false
+  if (outcome === 'Failed') return blockers?.some(({ cause }) => cause === 'NotTried') ?? false
+  return outcome === 'InProgress' && actions?.length !== 0
+}
 
 /** Caches the last placement of this reconcile, because choosing a batch and checking it ask about the same nodes, one after the other. */
 const lastPlaced = memoize((_facts: RunFacts): { nodes?: string; placements: PodPlacement[] } => ({ placements: [] }))
