@@ -61,9 +61,10 @@ export class ClosedNodes implements NodeFault {
     const { course, report } = this.#context
     const { by } = this.#closure
     const namesCause = message.includes(TAINTS[by].key) || (this.#isCondition() && message.includes(by))
-    // A cordon only keeps a new node out of service, and does not make it suspect.
-    const isNamed = (node: string): boolean =>
-      by === 'Cordon' ? names(message, node) : suspects.includes(node) && namesCause
+    // A new node that is closed from its start never enters service. It is a failed replacement, and needs no cordon.
+    const isBlamed = (node: string): boolean =>
+      suspects.includes(node) || (course.fate !== 'returns' && names(message, node))
+    const isNamed = (node: string): boolean => (by === 'Cordon' ? names(message, node) : isBlamed(node) && namesCause)
     // A staying node has no turn before which Kobe would store its taints. When it closes, it only stops being room.
     for (const [node, since] of course.fate === 'removed' ? [] : this.#closedAt) {
       if (phase === 'Succeeded') report('Untruth', `Succeeded while ${node} is closed by ${by}`)

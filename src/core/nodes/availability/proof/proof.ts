@@ -38,7 +38,7 @@ import type { WorkloadHealth } from '../workload-health.ts'
 import { disturbedWorkloads, healthOfPod, needsBatch, workloadHealth } from '../workload-health.ts'
 import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf, podsOfController } from '../workloads.ts'
 import { failingOnTargets, movedControllers, unreadyOnTargets } from './moved-pods.ts'
-import { checksTargets, inheritsTargets, isNewOnItsNode, testedTargets } from './targets.ts'
+import { checksTargets, inheritsTargets, isNewOnItsNode, lateReplacements, testedTargets } from './targets.ts'
 
 /** The default soak time as a fraction of the time that a batch takes. It is small so that the soak adds little to a rollout. */
 const SOAK_SHARE = 0.1
@@ -143,9 +143,15 @@ export function withChanged(lock: OperationLock, nodes: readonly string[]): Oper
   })
 }
 
-/** Returns the `status.unprovenNodes` to write when the operation ends. */
-export const unprovenNodesAfter = (facts: RunFacts): string[] | undefined =>
-  inheritsTargets(facts) && (lacksProof(facts) || facts.lock.suspicion) ? bounded([...testedTargets(facts)]) : undefined
+/**
+ * Returns the `status.unprovenNodes` to write when the operation ends. It includes the replacements that are not in
+ * service yet, because they may enter it before the next operation begins.
+ */
+export function unprovenNodesAfter(facts: RunFacts): string[] | undefined {
+  if (!inheritsTargets(facts)) return undefined
+  const tested = lacksProof(facts) || facts.lock.suspicion ? testedTargets(facts) : []
+  return bounded([...new Set([...tested, ...lateReplacements(facts)])])
+}
 
 /** Returns the lock with the progress of the soak, and with the time since which moved pods have been failing on changed nodes. */
 export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {

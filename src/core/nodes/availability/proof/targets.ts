@@ -92,3 +92,10 @@ export function newReplacements(facts: RunFacts): ClusterNode[] {
     .filter((one) => one.node !== undefined && (launchedAtOf(one) ?? 0) >= since)
     .filter((one) => !differs(facts, one) && notInService(observed, one) === undefined)
 }
+
+/** Returns the names of the replacements that have a Node, and have not gone into service while the change is unproven. */
+export function lateReplacements({ profile, lock, observed }: RunFacts): string[] {
+  if (!profile.launchesMachines || lock.proven) return []
+  const late = observed.members.filter((one) => isInLedger(observed, one) && notInService(observed, one) !== undefined)
+  return late.flatMap(({ node }) => node?.name ?? [])
+}
