@@ -1965,13 +1965,13 @@ spec:
                                       minLength: 1
                                       maxLength: 64
                                       type: string
-                                  until:
-                                    description: When Kobe stops waiting for them.
+                                  since:
+                                    description: When Kobe began to stop them.
                                     format: date-time
                                     type: string
                                 required:
                                   - pods
-                                  - until
+                                  - since
                               withdrawn:
                                 description: Whether Kobe has put off this node's change and returns the node to service for now.
                                 type: boolean

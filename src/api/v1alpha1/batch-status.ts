@@ -31,7 +31,7 @@ const BatchNodeSchema = object('One node of the batch.', {
   stoppingDaemons: optional(
     object('The DaemonSet pods that Kobe evicts before the machine is ended, so that they can stop in order.', {
       pods: list('The pods.', name('UID of a pod.', { maxLength: 64 }), { maxItems: MAX_STOPPED_DAEMONS }),
-      until: timestamp('When Kobe stops waiting for them.'),
+      since: timestamp('When Kobe began to stop them.'),
     }),
   ),
   withdrawn: optional(flag("Whether Kobe has put off this node's change and returns the node to service for now.")),

@@ -43,15 +43,15 @@ export function stopDaemons(facts: RunFacts, entry: BatchNode, member: ClusterNo
   if (stoppingDaemons === undefined) {
     // The pods are stored first, so that they can be told from their successors on the same node.
     const pods = onNode.filter(isToBeStopped).map(({ metadata }) => metadata.uid)
-    const until = formatTimestamp(now + MAX_DAEMON_STOP_MS)
+    const since = formatTimestamp(now)
     const isTooLate = (entry.terminateRequestedAt ?? entry.stopRequestedAt) !== undefined
     if (pods.length === 0 || isTooLate) return undefined
-    return { ...step, change: { stoppingDaemons: { pods: pods.slice(0, MAX_STOPPED_DAEMONS), until } } }
+    return { ...step, change: { stoppingDaemons: { pods: pods.slice(0, MAX_STOPPED_DAEMONS), since } } }
   }
   const left = onNode
     .filter(({ metadata: { uid } }) => stoppingDaemons.pods.includes(uid) && !observed.refusedEvictions?.has(uid))
     .filter((pod) => !isFinished(pod) && !isOverdue(pod, now))
-  if (left.length === 0 || now >= momentOf(stoppingDaemons.until, 0)) return undefined
+  if (left.length === 0 || now >= momentOf(stoppingDaemons.since, 0) + MAX_DAEMON_STOP_MS) return undefined
   const waits = `its DaemonSet pods are stopping: ${someOf(left.map(podName))}`
   const due = left.find(isLive)
   return { ...step, waits, ...(due && { action: { kind: 'EvictPod', pod: refOfPod(due) } }) }

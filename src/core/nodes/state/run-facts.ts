@@ -200,6 +200,12 @@ export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: strin
 /** The longest time that a node's DaemonSet pods get to stop before its machine is ended. */
 export const MAX_DAEMON_STOP_MS = 120_000
 
+/** Returns how long the node's DaemonSet pods have taken to stop. */
+function daemonStopMs({ stoppingDaemons, terminateRequestedAt, stopRequestedAt }: BatchNode, now: number): number {
+  const end = momentOf(terminateRequestedAt ?? stopRequestedAt, now)
+  return Math.min(MAX_DAEMON_STOP_MS, end - momentOf(stoppingDaemons?.since, end))
+}
+
 /**
  * Returns when the batch times out: `nodeTimeout` after its start, plus the time for commands, soaks and DaemonSet pods
  * that stop. The operation's own `drainTimeout` is added too once the drain can begin, because a long one could otherwise never
@@ -212,7 +218,7 @@ export function batchDeadline(facts: RunFacts): number {
     facts.profile.driver === 'CommandLine'
       ? commandTimeMs(facts.observed, momentOf(startedAt, facts.now), facts.now)
       : 0
-  const daemonsMs = facts.batch?.nodes.some(({ stoppingDaemons }) => stoppingDaemons) ? MAX_DAEMON_STOP_MS : 0
+  const daemonsMs = Math.max(0, ...(facts.batch?.nodes ?? []).map((entry) => daemonStopMs(entry, facts.now)))
   return (
     nodeDeadline(facts, startedAt) +
     commandMs +
