@@ -84,7 +84,10 @@ test('a rotation keeps the old machine while its pods are not Ready on the new o
   world.scriptNewPods(NEVER_READY)
   await world.want('workers', { image: 'v2' })
   await world.begin('roll', REPLACE)
-  expect(await world.frozen(await world.timeOut('its machine is kept'))).toMatchObject({ reason: 'PodsNotReady' })
+  expect(await world.frozen(await world.timeOut('has yet to show that the new node'))).toMatchObject({
+    reason: 'PodsNotReady',
+    message: expect.stringContaining('do not run on the old nodes either'),
+  })
   expect([await world.images(), await world.cordoned()]).toEqual([['a:v1', 'a:v2', 'b:v1', 'c:v1'], []])
 })
 

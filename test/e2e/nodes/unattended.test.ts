@@ -36,7 +36,7 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
   const PAGES = [
     'guides/move-from-kured',
     'reference/availability',
-    'reference/pods-and-data',
+    'reference/safeguards',
     'reference/node-operations',
   ]
   test.each(PAGES)('the manifest in %s is accepted as it stands', async (page) => {
