@@ -7,7 +7,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { backoffMs } from '../../base/backoff.ts'
-import { budgetsOf } from './budgets.ts'
+import { budgetState, budgetsOf } from './budgets.ts'
 import type { Answer, DrainMemory, DrainPolicy, EvictionAnswer, PodMemory } from './model.ts'
 
 /** The delay before a retry after a write conflict. It is short because a conflict usually clears at once. */
@@ -25,6 +25,8 @@ interface RecordContext {
   readonly policy: DrainPolicy
   /** A random number that is at least 0 and less than 1. */
   readonly jitter: number
+  /** The PodDisruptionBudget of the pod, as it was observed before the request. */
+  readonly budget?: DisruptionBudget | undefined
 }
 
 /** Returns a copy of the drain's memory that includes this response for the pod, and the time of the pod's next attempt. */
@@ -36,7 +38,19 @@ export function recordAnswer(
 ): DrainMemory {
   const attempts = (memory.get(uid)?.attempts ?? 0) + 1
   const notBefore = context.now + waitMs(answer, attempts, context)
-  return new Map(memory).set(uid, { attempts, last: answer, notBefore })
+  const budgetVersion = answer.answer === 'Budget' ? context.budget?.metadata.resourceVersion : undefined
+  return new Map(memory).set(uid, { attempts, last: answer, notBefore, ...(budgetVersion && { budgetVersion }) })
+}
+
+/**
+ * Returns true if the budget that refused the pod's eviction has opened since, so that the retry need not wait for its
+ * timer. Each version of the budget causes at most one such retry.
+ */
+export function hasBudgetOpened(memory: PodMemory, pod: TrimmedPod, budgets: readonly DisruptionBudget[]): boolean {
+  const [budget] = memory.budgetVersion === undefined ? [] : budgetsOf(pod, budgets)
+  return (
+    budget !== undefined && budget.metadata.resourceVersion !== memory.budgetVersion && budgetState(budget) === 'open'
+  )
 }
 
 /** Forgets the pods that are gone, so that the memory of a long drain never has more entries than the node has pods. */

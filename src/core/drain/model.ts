@@ -183,6 +183,8 @@ export interface PodMemory {
   readonly last: EvictionAnswer
   /** The earliest time for the next request, in epoch milliseconds. */
   readonly notBefore: number
+  /** The resourceVersion that the pod's PodDisruptionBudget had before it refused the last request. */
+  readonly budgetVersion?: string | undefined
 }
 
 /** The eviction attempts that a drain has made, by pod UID. */

@@ -15,7 +15,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf } from '../../api/resource.ts'
 import { budgetsOf } from './budgets.ts'
-import { isPermanent } from './memory.ts'
+import { hasBudgetOpened, isPermanent } from './memory.ts'
 import type { DrainObserved } from './model.ts'
 import { claimsOf, isCritical, podName } from './pod.ts'
 import { workloadOf } from './returning-pods.ts'
@@ -105,7 +105,10 @@ function underTightBudgets(pods: readonly TrimmedPod[], budgets: DrainObserved['
 
 function mayAsk({ memory, budgets }: DrainObserved, pod: TrimmedPod, now: number): boolean {
   const known = memory.get(pod.metadata.uid)
-  return (known === undefined || known.notBefore <= now) && !isPermanent(known, pod, budgets)
+  return (
+    (known === undefined || known.notBefore <= now || hasBudgetOpened(known, pod, budgets)) &&
+    !isPermanent(known, pod, budgets)
+  )
 }
 
 /**

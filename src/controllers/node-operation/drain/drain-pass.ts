@@ -2,6 +2,7 @@
 
 import { PODS, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { KubeObject } from '../../../api/resource.ts'
+import { budgetsOf } from '../../../core/drain/budgets.ts'
 import { keepOnly, recordAnswer } from '../../../core/drain/memory.ts'
 import type {
   DrainMemory,
@@ -38,7 +39,9 @@ export async function drainPass(
   await mapConcurrently(plan.actions, PARALLEL, async (action) => {
     const answer = await endPod(deps.client, action)
     deps.onAnswer?.(answer.answer)
-    const context = { now: deps.now(), policy: observed.policy, jitter: deps.random() }
+    const pod = observed.pods.find(({ metadata }) => metadata.uid === action.pod.uid)
+    const [budget] = pod ? budgetsOf(pod, observed.budgets) : []
+    const context = { now: deps.now(), policy: observed.policy, jitter: deps.random(), budget }
     memory = recordAnswer(memory, action.pod.uid, answer, context)
   })
   return { plan, memory, history: recordEvictions({ ...observed, memory }) }
