@@ -125,8 +125,11 @@ export class Outages {
     const isNearKill = ({ shownAt = Number.NaN }: Outage): boolean => this.#kills.some((at) => isNear(at, shownAt))
     const isShownInTime = ({ shownAt = end, until = end }: Outage): boolean =>
       Math.min(until, end) - shownAt >= TOLERANCE_MS
-    const isAdmitted = ({ isUnseen, since }: Outage): boolean =>
-      isUnseen && unwatched.some((one: Stored) => Date.parse(one.since) <= since && since <= Date.parse(one.until))
+    const isUnwatched = (at: number): boolean =>
+      unwatched.some((one: Stored) => Date.parse(one.since) <= at && at <= Date.parse(one.until))
+    // The outage of a node without power begins before the pods show it, and Kobe has to be watching when they do.
+    const isAdmitted = ({ isUnseen, since, shownAt = since }: Outage): boolean =>
+      (isUnseen && isUnwatched(since)) || (shownAt > since + TOLERANCE_MS && isUnwatched(shownAt))
     const isSame = (outage: Outage, { name, loses, since }: Stored): boolean =>
       outage.name === name &&
       outage.loses === loses &&
