@@ -55,12 +55,14 @@ var UserError = class extends Error {
 	name = "UserError";
 	why;
 	fix;
+	run;
 	exitCode;
 	code;
 	constructor(message, options = {}) {
 		super(message, options.cause === void 0 ? void 0 : { cause: options.cause });
 		this.why = options.why;
 		this.fix = options.fix;
+		this.run = options.run;
 		this.code = options.code;
 		this.exitCode = options.exitCode ?? EXIT.failure;
 	}

@@ -2575,6 +2575,21 @@ spec:
                     proven:
                       description: "Whether the update is known to work: an evicted pod's replacement has stayed Ready on an updated node for `pace.soakTime`."
                       type: boolean
+                    trialSince:
+                      description: When the first soak of the workloads that Kobe is testing began. The test is given up after `nodeTimeout`.
+                      format: date-time
+                      type: string
+                    soakCovers:
+                      description: Creation time of the newest pod that was Ready on an updated node when the soak began.
+                      format: date-time
+                      type: string
+                    triedUntil:
+                      description: A workload has passed its test if it has a pod on an updated node that was created by this time.
+                      format: date-time
+                      type: string
+                    isUnchecked:
+                      description: Whether pods passed their test while the `Service` health checks were suspended, so that it must be repeated.
+                      type: boolean
                     watched:
                       description: Recently restarted, upgraded or launched nodes, which Kobe watches for signs that the change broke them.
                       x-kubernetes-list-type: map

@@ -51,11 +51,11 @@ const FILE_SYSTEM_FIXES: Readonly<Record<string, string>> = {
 
 function report(error: UserError, format: OutputFormat, stderr: Sink): number {
   if (format === 'json') {
-    const { message, why, fix, exitCode } = error
-    stderr.write(jsonLine({ error: message, why, fix, exitCode }))
+    const { message, why, fix, run, exitCode } = error
+    stderr.write(jsonLine({ error: message, why, fix, run, exitCode }))
     return exitCode
   }
-  stderr.write(renderNote(errorLines(error), stderr, format))
+  stderr.write(renderNote([...errorLines(error), ...(error.run ? [`    ${error.run}`] : [])], stderr, format))
   return error.exitCode
 }
 

@@ -64,6 +64,8 @@ interface UserErrorOptions {
   readonly why?: string | undefined
   /** The advice on what to do about the error, printed after `fix:`. */
   readonly fix?: string | undefined
+  /** A command line that follows the advice. It is printed on a line of its own, and never wrapped. */
+  readonly run?: string | undefined
   readonly exitCode?: ExitCode
   readonly code?: UserErrorCode | undefined
   readonly cause?: unknown
@@ -73,6 +75,7 @@ export class UserError extends Error {
   override readonly name = 'UserError'
   readonly why: string | undefined
   readonly fix: string | undefined
+  readonly run: string | undefined
   readonly exitCode: ExitCode
   readonly code: UserErrorCode | undefined
 
@@ -80,6 +83,7 @@ export class UserError extends Error {
     super(message, options.cause === undefined ? undefined : { cause: options.cause })
     this.why = options.why
     this.fix = options.fix
+    this.run = options.run
     this.code = options.code
     this.exitCode = options.exitCode ?? EXIT.failure
   }

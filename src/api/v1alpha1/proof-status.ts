@@ -70,6 +70,22 @@ export const PROOF_FIELDS = {
       "Whether the update is known to work: an evicted pod's replacement has stayed Ready on an updated node for `pace.soakTime`.",
     ),
   ),
+  trialSince: optional(
+    timestamp(
+      'When the first soak of the workloads that Kobe is testing began. The test is given up after `nodeTimeout`.',
+    ),
+  ),
+  soakCovers: optional(
+    timestamp('Creation time of the newest pod that was Ready on an updated node when the soak began.'),
+  ),
+  triedUntil: optional(
+    timestamp('A workload has passed its test if it has a pod on an updated node that was created by this time.'),
+  ),
+  isUnchecked: optional(
+    flag(
+      'Whether pods passed their test while the `Service` health checks were suspended, so that it must be repeated.',
+    ),
+  ),
   watched: optional(
     keyedList(
       'Recently restarted, upgraded or launched nodes, which Kobe watches for signs that the change broke them.',

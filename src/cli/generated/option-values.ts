@@ -149,6 +149,7 @@ export interface OptionValues {
   readonly restartId?: string
   readonly resume?: boolean
   readonly retry?: readonly string[]
+  readonly retryChanged?: boolean
   readonly rootDisk?: string
   readonly settings?: string
   readonly settleEveryNode?: boolean

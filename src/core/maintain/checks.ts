@@ -1,6 +1,6 @@
 /**
  * Turns the `--healthy-if` and `--next-if` commands of a run into health checks of its ManagedCluster. The names and
- * messages of the checks are stored in the cluster, so they never quote a command.
+ * messages of the checks are stored in the cluster, so they give a command's program, and never its arguments.
  */
 
 import { formatDuration } from '../../api/duration.ts'
@@ -11,11 +11,26 @@ import type { CommandOutcome, RunOptions } from './record.ts'
 import { hasPlaceholder } from './targets.ts'
 
 export interface RunCheck {
-  /** The command-line option that gave the check, with a number if that option was given more than once. */
+  /** The file name of the check's program, with a number if several checks have the same one. */
   readonly name: string
   readonly role: NonNullable<NodeHealthCheck['role']>
   readonly command: readonly string[]
 }
+
+const MAX_PROGRAM_NAME = 40
+
+export function withNames(checks: readonly Omit<RunCheck, 'name'>[]): RunCheck[] {
+  const programs = checks.map(({ command: [program = ''] }) =>
+    program.replace(/.*[/\\]/, '').slice(0, MAX_PROGRAM_NAME),
+  )
+  return checks.map((check, at) => {
+    const program = programs[at] ?? ''
+    const countIn = (names: readonly string[]): number => names.filter((name) => name === program).length
+    return { ...check, name: countIn(programs) === 1 ? program : `${program} #${countIn(programs.slice(0, at + 1))}` }
+  })
+}
+
+export const optionOf = ({ role }: RunCheck): string => (role === 'Service' ? '--healthy-if' : '--next-if')
 
 export const judgesOneNode = ({ role, command }: RunCheck): boolean =>
   role === 'Recovery' && command.some(hasPlaceholder)

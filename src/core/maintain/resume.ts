@@ -7,7 +7,7 @@ import type { Batch, BatchNode, ManagedClusterStatus, OperationLock } from '../.
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { NO_PROOF } from '../nodes/availability/proof/proof.ts'
+import { NO_PROOF } from '../nodes/availability/proof/soak-record.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
 import { currentBootId, nodesByName } from './node-changes.ts'
 import {

@@ -244,7 +244,7 @@ describe('a check of single nodes', () => {
       const service: Check = { role: 'Service', passes: () => world.boots.length !== 1 }
       const failed = await world.run({ checks: [check, service] })
       expect(failed.message).toContain(
-        'Suspect: worker-1. NodeSuspect: blocked for 5m: the recovery check check-1 fails for worker-1',
+        'Suspect: worker-1. A service check failed. NodeSuspect: blocked for 5m: the recovery check check-1 fails for worker-1',
       )
       expect([world.evictions, world.cordoned(), isExcluded(world, 'worker-1')]).toEqual([
         ['web worker-1'],

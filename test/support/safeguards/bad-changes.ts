@@ -23,6 +23,32 @@ const onTargets =
   (cell: Cell): void =>
     cell.onPodOnTarget((pod) => cell.script(pod, script))
 
+/** Only `shop` suffers from the change, and by name its node would go last. */
+const ONE_VICTIM = {
+  chosen: 12,
+  staying: 4,
+  apps: [
+    deployment('web', 11, { homes: Array.from({ length: 11 }, (_, index) => index + 1) }),
+    deployment('shop', 3, { homes: [12, 12, 12] }),
+  ],
+  settings: { soak: '20s' },
+  expects: (way: Traits): Expectation => ({ ...failsTrial(way), keeps: { shop: 2 }, restores: ['web', 'shop'] }),
+}
+
+const isOnTarget = (cell: Cell, app: string): boolean =>
+  cell.pods(app).some(({ spec, metadata }) => cell.targets.has(spec.nodeName) && !metadata.deletionTimestamp)
+
+/** Calls the listener for each pod of `shop` that is placed on a target. Only one may get there, and it has to leave again. */
+function onVictim(cell: Cell, listener?: (pod: unknown) => void): void {
+  let affected = 0
+  cell.onPodOnTarget((pod) => {
+    if (appOf(pod) !== 'shop') return
+    if (++affected > 1) cell.harm('more than one pod of shop met the change')
+    listener?.(pod)
+  })
+  cell.onEnd(() => isOnTarget(cell, 'shop') && cell.harm('a pod of shop is left on a target'))
+}
+
 export const BAD_CHANGES = {
   'targets are cordoned': {
     chosen: 3,
@@ -74,6 +100,17 @@ export const BAD_CHANGES = {
       cell.onEnd(() => passes() || cell.harm('pods are left on a target, where they fail the service check'))
     },
     expects: failsTrial,
+  },
+  "only one workload's pods crash": {
+    ...ONE_VICTIM,
+    begin: (cell) => onVictim(cell, (pod) => cell.script(pod, { 'crash-after': '10s' })),
+  },
+  "only one workload's service check fails": {
+    ...ONE_VICTIM,
+    begin(cell) {
+      cell.check = { role: 'Service', passes: () => !isOnTarget(cell, 'shop') }
+      onVictim(cell)
+    },
   },
   'the first target loses power on trial': {
     apps: [WEB],

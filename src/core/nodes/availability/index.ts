@@ -19,7 +19,8 @@
  * 4. Its budget allowed evictions earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
  * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands. A pod that its successor
  *    will preempt counts as evicted too (`preempted-pods.ts`).
- * 6. Moved pods fail on changed nodes, or the first of them has yet to stay Ready there for the soak time (`proof/`).
+ * 6. Its workload is served and has not been tried on a target, and another of its pods moves or soaks (`proof/`).
+ * 7. Moved pods fail on targets, or the first of them has yet to stay Ready there for the soak time.
  *
  *   set                                      `mustStay`, while pods are expected     `floor`, always
  *   a workload that wants one pod            none
@@ -31,15 +32,15 @@
  *   a Service over several workloads         one endpoint
  *   the Service of a webhook                                                         the pod that must admit its own successor
  *
- * Rules 2 to 6 keep only Ready pods. No set keeps the pods of Jobs, or of workloads that opt out. A drain evicts
+ * Rules 2 to 7 keep only Ready pods. No set keeps the pods of Jobs, or of workloads that opt out. A drain evicts
  * whatever no rule keeps, and the API server still enforces budgets. These are the exceptions:
  *
  * - A forced drain cordons despite floors, and skips rule 4 and the soak.
  * - Repairs and rollbacks go ahead even if an earlier operation has left workloads with too few Ready pods.
  * - `allowNoRoom` clears `facts.requires.room`, so an Unschedulable successor is not waited for.
  * - `allowPendingPods` clears all of `facts.requires`. A Failing successor is not waited for either, and the wait for
- *   recovery, the floors, and rules 1, 3 and 6 are off.
- * - The plain drain of `kobe node drill` also clears `facts.requires` and skips all six rules, so that the drill shows
+ *   recovery, the floors, and rules 1, 3, 6 and 7 are off.
+ * - The plain drain of `kobe node drill` also clears `facts.requires` and skips all of the rules, so that the drill shows
  *   the outage that a missing budget causes.
  *
  * Example: a Deployment without a budget wants two pods, and both run on the node that is drained. One must stay, so
@@ -63,7 +64,7 @@ import {
 } from './eviction-rules.ts'
 import { keptBySets } from './kept-by-sets.ts'
 import { setsOf } from './pod-sets.ts'
-import { keptForProof } from './proof/kept-pods.ts'
+import { keptForProof, keptWhileUntried } from './proof/kept-pods.ts'
 import { soakingPod } from './proof/proof.ts'
 import { keptByDrain } from './start-first.ts'
 import { isEndpoint, leavingWorkloads, nodeNameOf, podsOfController } from './workloads.ts'
@@ -81,6 +82,7 @@ const RULES: readonly Rule[] = [
   keptForEarlierMembers,
   keptByClosedBudgets,
   keptBySets,
+  keptWhileUntried,
   keptForProof,
 ]
 

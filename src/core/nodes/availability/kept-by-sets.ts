@@ -34,13 +34,16 @@ export function keptBySets(facts: RunFacts, keptEarlier: readonly Kept[]): Kept[
   if (candidates.length === 0) return []
   const going = new Set(pendingVictims(facts))
   const kept: Kept[] = []
-  for (const pod of candidates.toSorted(evictionOrder({ prefer: (a, b) => comparePreference(facts, a, b) }))) {
+  for (const pod of candidates.toSorted(evictionOrderIn(facts))) {
     const hold = keptByOwnSets(facts, pod, going) ?? keptForVictims(facts, pod, going)
     if (hold !== undefined) kept.push(hold)
     else for (const lost of lostWith(facts, pod)) going.add(lost)
   }
   return kept
 }
+
+export const evictionOrderIn = (facts: RunFacts): ((a: TrimmedPod, b: TrimmedPod) => number) =>
+  evictionOrder({ prefer: (a, b) => comparePreference(facts, a, b) })
 
 /**
  * Orders pods for eviction. A pod that has come back despite the cordon goes last, because the drain does not evict it

@@ -30,6 +30,7 @@ import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { crowdedOut, roomProblem } from '../limits/room.ts'
 import { labelsAtRisk } from '../limits/successor-labels.ts'
 import type { ClusterNode } from '../model.ts'
+import { isRetried } from '../state/command.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
 
@@ -232,7 +233,7 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const byPods = (name: string): number => turns.get(name) ?? (mending?.has(name) ? Turn.Mending : byRoom(name))
   const byState = (member: ClusterNode): number => {
     const { name } = member
-    if (cluster.status?.damage && isDamaged(facts, member)) return Turn.Damaged
+    if (isRetried(member) || (cluster.status?.damage && isDamaged(facts, member))) return Turn.Damaged
     const turn = refused?.has(name) ? Turn.Undrainable : byPods(name)
     return failed.has(name) ? turnAfterFailure(turn) : turn
   }

@@ -6,6 +6,7 @@
  * 2. As a rule, nodes that are already down go first, then nodes that are not Ready, then suspect nodes and nodes that
  *    an earlier run left marked. Nodes with database primaries, the operator's own node and workers whose drain is
  *    blocked go late (`blocked-nodes.ts`).
+ *    Among equal workers, those with the most untried workloads go first.
  * 3. The batch takes at most as many nodes as `maxUnavailable` or the surge allows. Dead nodes get batches of their
  *    own.
  */
@@ -13,6 +14,8 @@
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { plural } from '../../../base/plural.ts'
 import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/blocking-pods.ts'
+import { hasTargetFor } from '../availability/proof/targets.ts'
+import { trialScores } from '../availability/proof/untried.ts'
 import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
 import { copiesAtRisk } from '../limits/local-data.ts'
@@ -21,6 +24,7 @@ import { isDead } from '../limits/repair.ts'
 import { crowdedOut, placementsOf, podsWithoutRoom } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
+import { isRetried } from '../state/command.ts'
 import { surgeRoom } from '../state/ledger.ts'
 import { named } from '../state/problem.ts'
 import { completedRestart } from '../state/restart.ts'
@@ -73,11 +77,13 @@ export function workOf(facts: RunFacts): Work {
 const inOrder = (candidates: readonly ClusterNode[]): ClusterNode[] =>
   candidates.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : Number(a.name > b.name)))
 
+const ORDINARY = 3
+
 function rankOf(member: ClusterNode): number {
   if (isStopped(member)) return 0
   if (!isServing(member)) return 1
-  if (member.node?.mark !== undefined) return 2
-  return member.node?.holdsOperator === true ? 4 : 3
+  if (member.node?.mark !== undefined || isRetried(member)) return 2
+  return member.node?.holdsOperator === true ? 4 : ORDINARY
 }
 
 export interface BatchSelection {
@@ -113,10 +119,27 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
   for (;;) {
     const least = Math.min(...stages.flatMap(({ candidates }) => candidates.map(blockage)))
     const isNext = (member: ClusterNode): boolean => blockage(member) === least
-    const stage = stages.find(({ candidates }) => candidates.some(isNext)) ?? first
-    const open = stage.candidates.filter(isNext)
+    const [next] = untriedFirst(
+      facts,
+      stages.flatMap(({ candidates }) => candidates.filter(isNext)),
+    )
+    const stage = stages.find(({ candidates }) => next && candidates.includes(next)) ?? first
+    const open = untriedFirst(facts, stage.candidates.filter(isNext))
     if (!open.slice(0, 1).some((member) => discoverNoRoom(facts, member))) return pickFrom(facts, stage, open)
   }
+}
+
+/**
+ * Puts the nodes with the most untried workloads first, so that every served workload meets the change early. Without a
+ * target, their pods would only move to other old nodes, so the order stays as it is.
+ */
+function untriedFirst(facts: RunFacts, members: readonly ClusterNode[]): readonly ClusterNode[] {
+  const scores = members.length > 1 && hasTargetFor(facts, members.slice(0, 1)) ? trialScores(facts) : undefined
+  if (!scores?.size) return members
+  // Marked nodes still go first, and the operator's own node last.
+  const scoreOf = (one: ClusterNode): number => (rankOf(one) === ORDINARY ? (scores.get(one.name) ?? 0) : 0)
+  const isEarly = (one: ClusterNode): number => Number(rankOf(one) < ORDINARY)
+  return members.toSorted((a, b) => isEarly(b) - isEarly(a) || scoreOf(b) - scoreOf(a))
 }
 
 function pickFrom(facts: RunFacts, next: Stage, open: readonly ClusterNode[]): BatchSelection {
@@ -222,7 +245,7 @@ function oneStatefulNode({ profile }: RunFacts, candidates: readonly ClusterNode
 }
 
 /** Returns true if the change still needs a canary, because no node of the group is in service with the change applied yet. */
-const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
+const lacksCanary = (facts: RunFacts, group: NodeGroup): boolean =>
   facts.observed.retired === undefined &&
   !(facts.byGroup.get(group.name) ?? []).some(
     (member) =>
@@ -233,12 +256,12 @@ const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
 
 function canarySize(facts: RunFacts, group: NodeGroup, candidates: readonly ClusterNode[]): number {
   const { canary } = facts.spec.pace
-  if (canary === 'Off' || !isUntried(facts, group)) return candidates.length
+  if (canary === 'Off' || !lacksCanary(facts, group)) return candidates.length
   return canary === 'One' ? 1 : new Set(candidates.map(({ zone }) => zone)).size
 }
 
 function oneZoneEach(facts: RunFacts, group: NodeGroup, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
-  if (facts.spec.pace.canary !== 'OnePerZone' || !isUntried(facts, group)) return candidates
+  if (facts.spec.pace.canary !== 'OnePerZone' || !lacksCanary(facts, group)) return candidates
   const seen = new Set<string | undefined>()
   return candidates.filter(({ zone }) => !seen.has(zone) && seen.add(zone))
 }

@@ -6,10 +6,13 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import { someOf } from '../../../base/some-of.ts'
 import type { Steps } from '../../../base/steps.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
+import { hasTrials, isServed } from '../availability/proof/untried.ts'
+import { findWorkload } from '../availability/workloads.ts'
 import { type BatchSelection, pickBatch, type Work } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import type { Stage } from '../batches/stages.ts'
@@ -17,7 +20,7 @@ import { roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import { spent } from '../run/plan-next.ts'
 import type { Problem } from '../state/problem.ts'
-import { isServing, type RunFacts } from '../state/run-facts.ts'
+import { isForced, isServing, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import { createProjection, type ProjectedCluster } from './projected-cluster.ts'
 
@@ -29,6 +32,8 @@ export interface PredictedBatch {
   readonly waitsFor: readonly Problem[]
   /** The predicted destination of each pod on the batch's nodes, including pods that an earlier batch moved there. */
   readonly placements: readonly PodPlacement[]
+  /** The UIDs of the workloads that are expected to have been tried once this batch is done. */
+  readonly tried: ReadonlySet<string> | undefined
   /** Whether the batch's pods were not placed, because earlier batches had already reached the limit of placed pods. */
   readonly isBeyondLimit?: boolean
 }
@@ -71,6 +76,25 @@ export function limitNotes(batches: readonly Pick<PredictedBatch, 'members' | 'i
   return length === 0 ? [] : [note(NodeReason.NoData, message, 'Warning')]
 }
 
+/** Returns a note that says by which batch every served workload on the batches' nodes is expected to have met the change. */
+export function trialNotes(facts: RunFacts, batches: readonly PredictedBatch[]): Note[] {
+  if (!hasTrials(facts) || isForced(facts) || batches.some(({ isBeyondLimit }) => isBeyondLimit)) return []
+  const controllers = new Set(batches.flatMap(({ placements }) => placements.map(({ controllerUid }) => controllerUid)))
+  const workloads = new Set([...controllers].flatMap((uid) => findWorkload(facts, uid) ?? []))
+  const { tried = [], untried = [] } = Object.groupBy(
+    [...workloads].filter((workload) => isServed(facts, workload)),
+    ({ uid }) => (batches.at(-1)?.tried?.has(uid) ? 'tried' : 'untried'),
+  )
+  const last = batches.findIndex((batch) => tried.every(({ uid }) => batch.tried?.has(uid))) + 1
+  const where = `on a ${facts.profile.words.target}`
+  const which = untried.length === 0 ? 'every' : 'every other'
+  return [
+    untried.length > 0 && `${someOf(untried.map(({ name }) => name))} will probably not be tried ${where}`,
+    tried.length > 0 &&
+      `${which} workload behind a Service is expected to have been tried ${where} by batch ${last} of ${batches.length}`,
+  ].flatMap((message) => (message ? note(NodeReason.Baking, message) : []))
+}
+
 interface Prediction {
   readonly cluster: ProjectedCluster
   /** The stages with the names of their nodes that are still to be done, in order. */
@@ -96,6 +120,7 @@ function nextBatch(course: Prediction): PredictedBatch | undefined {
     group: group.name,
     members,
     placements,
+    tried: course.cluster.facts.assumedTried,
     waitsFor: waitsFor.concat(jobsProblem(course.cluster.facts, members) ?? []),
   }
 }

@@ -5,6 +5,8 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { isStateTaint } from '../../placement/future-nodes.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import { projectPlacement } from '../../placement/place-pods.ts'
+import { hasTargetFor } from '../availability/proof/targets.ts'
+import { findWorkload } from '../availability/workloads.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import { placementRequest } from '../limits/room.ts'
 import type { ClusterNode, EtcdFacts, NodeFacts, NodesObserved } from '../model.ts'
@@ -48,6 +50,7 @@ export function createProjection(start: RunFacts): ProjectedCluster {
     },
     renew(renewed) {
       const placements = facts.observed.scheduling && pods?.apply(placementRequest(facts, renewed))
+      facts = { ...facts, assumedTried: triedAfter(facts, renewed, placements ?? []) }
       for (const member of renewed) replace(renewedMember(facts, member))
       const back = renewed.filter(({ type }) => type !== 'worker')
       if (back.length > 0) observe({ etcd: etcdWith(facts, back), serving: servingWith(facts, back) })
@@ -63,6 +66,22 @@ export function createProjection(start: RunFacts): ProjectedCluster {
       facts = { ...facts, lock: { ...facts.lock, watched: [] } }
     },
   }
+}
+
+/**
+ * Returns the UIDs of the workloads that are tried once this batch is done. A pod meets the change if a target exists
+ * or joins before its drain, or if it waits for its own node.
+ */
+function triedAfter(
+  facts: RunFacts,
+  members: readonly ClusterNode[],
+  placements: readonly PodPlacement[],
+): ReadonlySet<string> {
+  const hasTarget = hasTargetFor(facts, members)
+  const moved = placements.filter(({ verdict }) => verdict === 'Waits' || (hasTarget && verdict !== 'DoesNotFit'))
+  const uids = moved.flatMap(({ controllerUid }) => findWorkload(facts, controllerUid)?.uid ?? [])
+  const { assumedTried: tried = new Set() } = facts
+  return uids.every((uid) => tried.has(uid)) ? tried : new Set([...tried, ...uids])
 }
 
 function renewedMember(facts: RunFacts, member: ClusterNode): ClusterNode {

@@ -50,7 +50,7 @@ import { planNotes } from './plan-notes.ts'
 import { placementNotes, withPods } from './planned-pods.ts'
 import { withRetirement } from './planned-retirement.ts'
 import { foresee, workloadNotes } from './planned-workloads.ts'
-import { limitNotes, predictBatches } from './predict-batches.ts'
+import { limitNotes, predictBatches, trialNotes } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
 
 export interface RolloutObserved
@@ -190,10 +190,12 @@ function* rolloutBatches(facts: RunFacts, work: Work, pace: Pace): Steps<Planned
     waitsFor: waitsFor.map(({ message }) => message),
     estimateMs: estimateBatch(pace, facts.groups.get(group)?.type ?? 'worker'),
   }))
+  const { notes, gaps } = yield* effectsOf(facts, predicted)
   return {
     batches,
     placements: predicted.flatMap(({ placements }) => placements),
-    ...(yield* effectsOf(facts, predicted)),
+    notes: [...notes, ...trialNotes(facts, predicted)],
+    gaps,
   }
 }
 

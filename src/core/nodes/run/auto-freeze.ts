@@ -11,7 +11,7 @@ import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { NO_PROOF } from '../availability/proof/proof.ts'
+import { NO_PROOF } from '../availability/proof/soak-record.ts'
 import { freezeName } from '../state/freeze.ts'
 import { setLock } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'

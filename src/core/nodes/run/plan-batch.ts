@@ -15,7 +15,7 @@ import {
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
-import { withChanged } from '../availability/proof/proof.ts'
+import { withChanged } from '../availability/proof/soak-record.ts'
 import { preflight } from '../batches/preflight.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { notRestartedAfter } from '../limits/not-restarted.ts'

@@ -5,7 +5,6 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
-import { lacksProof } from '../availability/proof/proof.ts'
 import { describeUnsoundNodes } from '../availability/proof/watched-nodes.ts'
 import { damageAfter } from '../availability/records/damage.ts'
 import { describeDeletedPods } from '../availability/records/forced-pods.ts'
@@ -18,7 +17,7 @@ import { unreadyHint } from '../batches/preflight.ts'
 import { describeGaps, namesOfOngoingGaps } from '../gaps/report-gaps.ts'
 import type { LeftOut } from '../limits/left-out.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
-import { hasDisrupted, hasDisruptedService } from '../limits/repair.ts'
+import { hasDisruptedService } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import { excludingDaemons } from '../neighbours/guards.ts'
 import { activeChecks } from '../state/checks.ts'
@@ -34,6 +33,7 @@ import { blamedNodes, isSuspect } from '../state/suspect.ts'
 import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
 import { describeRefusedWrites } from './refused-writes.ts'
+import { missingProof, neverTried, sameChange, serviceAlarm } from './trial-result.ts'
 import { unrepairedNodes } from './unrepaired.ts'
 
 export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
@@ -77,16 +77,11 @@ const alarms = (facts: RunFacts): string[] =>
 
 function headline(facts: RunFacts, outcome: Outcome): string | undefined {
   const { length } = leftOut(facts, outcome)
-  return [...alarms(facts), ...(length === 0 ? [] : [`${plural(length, 'node')} left out`])].join('. ') || undefined
-}
-
-function missingProof(facts: RunFacts, { phase }: Outcome): string | undefined {
-  const { profile, lock } = facts
-  // Staying nodes have no change of their own, so they need a proof only if pods had to move.
-  const needsProof = { Returns: lock.changed, Replaced: hasDisrupted(facts), Removed: lock.evicted }[profile.fate]
-  return phase === 'Succeeded' && needsProof && lacksProof(facts)
-    ? `Not proven: no pod that Kobe moved has run on a ${profile.words.target}`
-    : undefined
+  const service = serviceAlarm(facts, outcome.phase === 'Succeeded' ? undefined : outcome.reason)
+  return (
+    [...alarms(facts), ...service, ...(length === 0 ? [] : [`${plural(length, 'node')} left out`])].join('. ') ||
+    undefined
+  )
 }
 
 /**
@@ -124,6 +119,8 @@ function details(facts: RunFacts, outcome: Outcome, interruptions: readonly stri
     ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
     ...interruptions,
     missingProof(facts, outcome),
+    ...neverTried(facts, outcome),
+    ...sameChange(facts),
     ...list(
       'Not recovered yet, which holds the next operation',
       short.map(({ name }) => name),

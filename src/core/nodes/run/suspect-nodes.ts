@@ -31,6 +31,7 @@ import {
 } from '../availability/proof/moved-pods.ts'
 import { hasPodsNeedingBatch, hasPodsWaitingForBatch, soakMs } from '../availability/proof/proof.ts'
 import { movesPods, testedTargets } from '../availability/proof/targets.ts'
+import { workloadsOnTrial } from '../availability/proof/untried.ts'
 import { closedNodes, closedProblem, openNodeChecks, returnedNodes } from '../availability/proof/watched-nodes.ts'
 import { shortfall, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nodeNameOf } from '../availability/workloads.ts'
@@ -59,11 +60,12 @@ import {
   waitingFor,
 } from './suspicion.ts'
 import { suspectForService, testChange } from './test-change.ts'
+import { sameChange, serviceAlarm } from './trial-result.ts'
 import { giveUp } from './wait.ts'
 
 /**
- * How long pods may fail on changed nodes before the nodes become suspect. It applies while the change is unproven, or
- * while other pods wait for a drained node. It is also how long the eviction of the failing pods is then retried
+ * How long pods may fail on changed nodes before the nodes become suspect. It applies while the change or their
+ * workload is on trial, or while other pods wait for a drained node. It is also how long the eviction of the failing pods is then retried
  * against a PodDisruptionBudget.
  */
 const PATIENCE_MS = 120_000
@@ -163,7 +165,8 @@ function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   const slow = unready.filter((pod) => now - createdAt(pod) >= nodeTimeoutMs(facts) / 2)
   if (givesUpOnPods(planned) || (batch !== undefined && now >= batchDeadline(facts)))
     return [...new Set([...failing, ...slow])]
-  const isUrgent = !lock.proven || hasPodsNeedingBatch(facts)
+  const isOnTrial = workloadsOnTrial(facts).some(({ pods }) => failing.some((pod) => pods.includes(pod)))
+  const isUrgent = !lock.proven || isOnTrial || hasPodsNeedingBatch(facts)
   return isUrgent && now >= momentOf(lock.failingSince, now) + PATIENCE_MS ? failing : []
 }
 
@@ -286,7 +289,14 @@ function lastWrite(facts: RunFacts, { culprit, raisedBy }: Suspicion, node: Node
 
 function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raisedBy }: Suspicion): Problem {
   // A frozen operation has no result yet, whose first line would name the suspect nodes.
-  const headline = facts.profile.freezes ? `Suspect: ${named(nodes)}, kept until the rotation goes on. ` : ''
+  const headline = facts.profile.freezes
+    ? [
+        `Suspect: ${named(nodes)}, kept until the rotation goes on`,
+        ...serviceAlarm(facts, undefined),
+        ...sameChange(facts),
+        '',
+      ].join('. ')
+    : ''
   if (culprit === 'Nodes') return { reason: NodeReason.NodeSuspect, message: headline + cause }
   if (raisedBy === 'ServiceCheck') return { reason: NodeReason.HealthCheckFailing, message: cause }
   const pods = controllers.flatMap((uid) => unreadySuccessors(facts, uid).unready)

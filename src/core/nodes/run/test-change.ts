@@ -17,6 +17,7 @@ import { type PodSet, setsOf } from '../availability/pod-sets.ts'
 import { soakMs } from '../availability/proof/proof.ts'
 import { hasFailedSoaks, hasPassedSoak, movedPodsOnTargets } from '../availability/proof/service-soak.ts'
 import { targetNodes } from '../availability/proof/targets.ts'
+import { witnessesOf, workloadsOnTrial } from '../availability/proof/untried.ts'
 import { disturbedWorkloads, shortfall } from '../availability/workload-health.ts'
 import { isReadyPod, nodeNameOf, workloadOfPod } from '../availability/workloads.ts'
 import { taintOnly } from '../neighbours/node-labels.ts'
@@ -35,7 +36,10 @@ import { cordonSuspects, fitsOutside, storeSuspicion, unique, waitingFor } from 
 const TEST_MS = 600_000
 
 export function suspectForService(facts: RunFacts): Step | undefined {
-  const pods = hasFailedSoaks(facts) ? movedPodsOnTargets(facts) : []
+  if (!hasFailedSoaks(facts)) return undefined
+  // Workloads that have passed their soak with these checks are not in doubt, so only the pods on trial move back.
+  const onTrial = facts.lock.proven ? workloadsOnTrial(facts).flatMap((workload) => witnessesOf(facts, workload)) : []
+  const pods = onTrial.length > 0 ? onTrial : movedPodsOnTargets(facts)
   if (pods.length === 0) return undefined
   return storeSuspicion(facts, {
     raisedBy: 'ServiceCheck',
@@ -63,7 +67,7 @@ const update = (facts: RunFacts, suspicion: Suspicion): Step => ({ ...storeSuspi
  */
 function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const changed = targetNodes(facts)
-  const { movable = [], pinned = [] } = Object.groupBy(movedPodsOnTargets(facts), (pod) =>
+  const { movable = [], pinned = [] } = Object.groupBy(movedPodsOnTargets(facts, suspicion.controllers), (pod) =>
     fitsOutside(facts, pod, changed) ? 'movable' : 'pinned',
   )
   // The replacement of an evicted pod may land on another changed node, which then has to be tested too.
@@ -109,7 +113,7 @@ function judge(facts: RunFacts, suspicion: Suspicion): Step {
   const { cause, nodes, pods = 0 } = suspicion
   const conclude = (culprit: 'Nodes' | 'Workloads', finding: string): Step =>
     update(facts, { ...suspicion, culprit, concluded: true, cause: truncate(`${finding} (${cause})`) })
-  const left = movedPodsOnTargets(facts).length
+  const left = movedPodsOnTargets(facts, suspicion.controllers).length
   const where = named(nodes)
   if (left >= pods)
     return conclude(

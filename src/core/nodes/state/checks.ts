@@ -1,7 +1,9 @@
 /** Selects the health checks that an operation has to respect, and looks up their results. */
 
 import type { NodeHealthCheck } from '../../../api/v1alpha1/health-check.ts'
+import { memoize } from '../../../base/memoize.ts'
 import type { HealthFacts } from '../model.ts'
+import { isRetried } from './command.ts'
 import { overridesOf } from './overrides.ts'
 import type { RunFacts } from './run-facts.ts'
 
@@ -26,8 +28,20 @@ export function activeChecks({ spec, observed }: RunFacts): NodeHealthCheck[] {
   return spec.healthChecks.filter(({ name }) => !skipHealthChecks.includes(name))
 }
 
+/**
+ * Returns true while nodes that the user has asked to retry are still to be done. The service may suffer until the last
+ * of them is repaired, so no service check is waited for meanwhile.
+ */
+export const areChecksSuspended = memoize(
+  (facts: RunFacts): boolean =>
+    activeChecks(facts).some(({ role }) => role === 'Service') &&
+    facts.observed.members.some(
+      (one) => isRetried(one) && !one.machine?.command?.leftOut && !facts.skipped.has(one.name),
+    ),
+)
+
 export const serviceChecks = (facts: RunFacts): NodeHealthCheck[] =>
-  activeChecks(facts).filter(({ role }) => role === 'Service')
+  areChecksSuspended(facts) ? [] : activeChecks(facts).filter(({ role }) => role === 'Service')
 
 export const nodeChecks = (facts: RunFacts): NodeHealthCheck[] => activeChecks(facts).filter(isNodeCheck)
 

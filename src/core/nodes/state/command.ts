@@ -74,3 +74,6 @@ function strayReboot({ members }: ClusterFacts): Problem | undefined {
 
 export const unplannedOutage = (facts: ClusterFacts): Problem | undefined =>
   lateReboot(facts) ?? unreachableNode(facts) ?? strayReboot(facts)
+
+/** Returns true if the user has asked to run the command for this node again, and it has not started yet. */
+export const isRetried = ({ machine }: ClusterNode): boolean => machine?.command?.isRetried === true

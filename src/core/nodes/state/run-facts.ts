@@ -50,6 +50,8 @@ export interface RunFacts {
   readonly entries: ReadonlyMap<string, BatchNode>
   /** The names of the nodes that this operation has skipped because their drain failed. */
   readonly skipped: ReadonlySet<string>
+  /** The UIDs of the workloads that a dry run expects its earlier batches to have tried. It is absent until that run has a target. */
+  readonly assumedTried?: ReadonlySet<string>
 }
 
 export function runFacts(observed: NodesObserved, lock: OperationLock, now: number): RunFacts {
@@ -218,11 +220,14 @@ export function batchDeadline(facts: RunFacts): number {
     facts.profile.driver === 'CommandLine'
       ? commandTimeMs(facts.observed, momentOf(startedAt, facts.now), facts.now)
       : 0
+  // A trial that stays undecided is given up after `nodeTimeout`, and the batch then still needs time to finish.
+  const trialMs = Math.min(facts.now - momentOf(facts.lock.trialSince, facts.now), nodeTimeoutMs(facts))
   const daemonsMs = Math.max(0, ...(facts.batch?.nodes ?? []).map((entry) => daemonStopMs(entry, facts.now)))
   return (
     nodeDeadline(facts, startedAt) +
     commandMs +
     daemonsMs +
+    trialMs +
     soakSeconds * 1000 +
     (parseDuration(drainTimeout ?? '') ?? 0)
   )

@@ -26,7 +26,8 @@ import type { Run } from './follow-run.ts'
 import { writeReport } from './report-file.ts'
 import { howToReplaceSuspects, type RetirementResult, retirementResult } from './retirement.ts'
 import { printRunResult, type RunResult } from './run-result.ts'
-import { cordonedNodes, howToRepair, unreleasedError, withRetries } from './session.ts'
+import { cordonedNodes, unreleasedError, withRetries } from './session.ts'
+import { type WayOut, wayOut } from './way-out.ts'
 
 const MAX_NAMED = 20
 
@@ -40,8 +41,6 @@ export const leftOutError = (nodes: readonly string[], why: string | undefined):
 
 function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
-  const patched = suspects.filter((name) => isFinished(record.commands.get(name)))
-  if (patched.length > 0) return howToRepair(patched, record)
   const choices = unfinishedCommands(record).map(([name, command]) => {
     const flags = `--retry ${name} or --assume-done ${name}`
     if (command.vanished) return `that goes on without ${name}`
@@ -143,8 +142,23 @@ export async function endRun(run: Run, ended: OperationView | undefined, request
   })
 }
 
-function remedyOfRun({ request, store }: Run, result: RunResult, reason: string | undefined): string {
-  const next = result.resumable ? howToGoOn(store.record, result) : 'start a new run, because no node was drained'
+/** Returns how to repair the changed nodes, if some are suspect, or a service check has failed after the command has run. */
+function repairOf(
+  { request, store: { record } }: Run,
+  result: RunResult,
+  reason: string | undefined,
+): WayOut | undefined {
+  if (!result.resumable || record.options.retirement) return undefined
+  const patched = result.suspects.filter((name) => isFinished(record.commands.get(name)))
+  const isLateFailure =
+    reason === NodeReason.HealthCheckFailing && result.done.length > 0 && unfinishedCommands(record).length === 0
+  return patched.length > 0 || isLateFailure ? wayOut(request, record, patched) : undefined
+}
+
+function remedyOfRun(run: Run, result: RunResult, reason: string | undefined): string {
+  const { request, store } = run
+  const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(store.record, result)
+  const next = result.resumable ? goOn() : 'start a new run, because no node was drained'
   return [remedyFor(reason, request.verb), next].filter(Boolean).join('; then ')
 }
 
@@ -160,7 +174,13 @@ function judge(run: Run, result: RunResult, ended: OperationView | undefined): E
   const fix = remedyOfRun(run, result, reason)
   const code = result.resumable ? 'UnfinishedRun' : undefined
   if (phase !== 'Cancelled')
-    throw new UserError('the run has failed', { why, fix, code, exitCode: EXIT.operationFailed })
+    throw new UserError('the run has failed', {
+      why,
+      fix,
+      run: repairOf(run, result, reason)?.commandLine,
+      code,
+      exitCode: EXIT.operationFailed,
+    })
   throw new UserError('the run was interrupted', {
     why,
     fix,

@@ -112,6 +112,10 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     '--retry <node>',
     'with --resume: run the command again for this node, even if it is finished or suspected to be broken',
   ),
+  {
+    flags: '--retry-changed',
+    description: 'with --resume: run the command again for every node that has had it, before the remaining nodes',
+  },
   repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
   { flags: '--abort', description: 'give up the unfinished run, and remove its annotations, taints and records' },
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),

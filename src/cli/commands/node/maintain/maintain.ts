@@ -12,6 +12,7 @@ import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
+import { optionOf } from '../../../../core/maintain/checks.ts'
 import { nodesByName } from '../../../../core/maintain/node-changes.ts'
 import { describeRight, RUN_RIGHTS } from '../../../../core/maintain/rights.ts'
 import { untouchableNodes, valuesOf } from '../../../../core/maintain/targets.ts'
@@ -42,6 +43,7 @@ import { RunChecks } from './run-checks.ts'
 import { isText, refusal, requireConsent, type Session, takeLock } from './session.ts'
 import { type Choice, questionOf, showPlan, warnWithoutPlaceholder } from './show-plan.ts'
 import { readSurroundings } from './surroundings.ts'
+import { withChangedRetried } from './way-out.ts'
 
 const GRANT_RIGHTS = 'use an account with the roles in docs/reference/node-maintain.md'
 
@@ -59,9 +61,9 @@ export async function runRequest(
   const { output, signal } = context
   requireProgram(request.command, context.cwd)
   requireProgram(request.onlyIf ?? [], context.cwd)
-  for (const { name, command } of request.checks) {
-    requireProgram(command, context.cwd)
-    warnOfShellSyntax(context, name, command)
+  for (const check of request.checks) {
+    requireProgram(check.command, context.cwd)
+    warnOfShellSyntax(context, optionOf(check), check.command)
   }
   requireReportFile(request, context.cwd)
   const closing = new AbortController()
@@ -107,7 +109,8 @@ async function requireRights({ cluster, context: { signal } }: Session): Promise
   })
 }
 
-async function planAndRun(session: Session, stored: StoredRun | undefined, choice: ClusterChoice): Promise<ExitCode> {
+async function planAndRun(asked: Session, stored: StoredRun | undefined, choice: ClusterChoice): Promise<ExitCode> {
+  const session = { ...asked, request: withChangedRetried(asked.request, stored?.record) }
   const { context, request, cluster, lock } = session
   const nodes = await listNodes(cluster.client)
   const record = request.mode === 'start' ? newRecord(request, stored, nodes) : recordToResume(request, stored, nodes)

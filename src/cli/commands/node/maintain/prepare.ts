@@ -23,7 +23,8 @@ import { EXIT, UserError, usageError } from '../../../user-error.ts'
 import { RUN_DEFAULTS } from './maintain-options.ts'
 import type { MaintainRequest } from './request.ts'
 import { chooseNodes, refuseSuspects, withStoredRetirement } from './retirement.ts'
-import { howToRepair, refusal } from './session.ts'
+import { refusal } from './session.ts'
+import { wayOut } from './way-out.ts'
 
 const unfinishedRun = (message: string, why: string, fix: string): UserError =>
   new UserError(message, { why, fix, code: 'UnfinishedRun', exitCode: EXIT.refused })
@@ -115,14 +116,15 @@ export function recordToResume(
   requireChecksAgain(request, before)
   const open = [...unfinishedCommands(before).map(([name]) => name), ...doubtedNodes(before, nodes)]
   const unreachable = unreachableChosenNodes(before, nodes).map(({ metadata }) => metadata.name)
+  // A node that is still due may be named with --retry, because an earlier resume may have stopped before its second turn.
   const stray = [
-    ...request.retry.filter((name) => !before.commands.has(name)),
+    ...request.retry.filter((name) => !before.commands.has(name) && !before.nodes?.includes(name)),
     ...request.assumeDone.filter((name) => !unreachable.includes(name)),
   ].find((name) => !open.includes(name))
   if (stray !== undefined)
     throw usageError(
       `${stray} has no unfinished command, and is not suspect`,
-      `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry also takes a node that is done; one that is still due needs no option`,
+      `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry takes any node of the run`,
     )
   const record = resumedRecord(before, nodes, withStoredRetirement(request, before), Date.now())
   if (record.options.retirement) refuseSuspects(record, nodes)
@@ -133,7 +135,7 @@ export function recordToResume(
     throw refusal(
       `the command has probably broken ${named(suspects)}`,
       'the same command would probably break the next node too',
-      howToRepair(suspects, record),
+      wayOut(request, record, suspects).advice,
     )
   refuseDeleted(record, nodes)
   const unknown = unfinishedCommands(record).filter(([, command]) => mayStillRun(command))

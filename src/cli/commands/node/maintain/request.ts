@@ -4,6 +4,7 @@ import { parseDuration } from '../../../../api/duration.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { splitWords } from '../../../../base/split-words.ts'
 import type { RunCheck } from '../../../../core/maintain/checks.ts'
+import { withNames } from '../../../../core/maintain/checks.ts'
 import type { RunOptions, RunRecord } from '../../../../core/maintain/record.ts'
 import type { Resumption } from '../../../../core/maintain/resume.ts'
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
@@ -37,6 +38,10 @@ export interface MaintainRequest extends Resumption {
   readonly checks: readonly RunCheck[]
   /** True with `--without-checks`, which lets a resume have fewer checks than the original run. */
   readonly dropsChecks: boolean
+  /** True with `--retry-changed`, which retries every node whose command has run. */
+  readonly retriesChanged: boolean
+  /** The words that chose the cluster, which a printed command line has to repeat. */
+  readonly clusterOptions: readonly string[]
   readonly checksHosts: boolean
   /** The time of `--until`, in epoch milliseconds. It applies only to this process; a later resume does not inherit it. */
   readonly until: number | undefined
@@ -61,7 +66,7 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
   const isRefused = (name: string): boolean => flagOf(name) in REFUSED_OPTIONS && !(retires && name === 'discardVolume')
   const refused = given((Object.keys(options) as OptionName[]).filter(isRefused))
   if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
-  const decision = given(['retry', 'assumeDone', 'withoutChecks'])
+  const decision = given(['retry', 'retryChanged', 'assumeDone', 'withoutChecks'])
   if (decision && !options.resume) throw usageError(`${decision} needs --resume`, 'add that option')
   const besideAbort =
     given(['resume', 'report', 'onlyIf', 'healthyIf', 'nextIf', 'until', 'replace', ...(retires ? [] : SELECTORS)]) ??
@@ -115,12 +120,8 @@ function onlyIfOf(input: CommandInput): string[] | undefined {
 const MAX_CHECKS = 32
 
 function checksOf(input: CommandInput): RunCheck[] {
-  const given = (option: keyof typeof EXAMPLES, lines: readonly string[], role: RunCheck['role']): RunCheck[] =>
-    lines.map((line, index) => ({
-      name: lines.length === 1 ? option : `${option} #${index + 1}`,
-      role,
-      command: wordsOf(option, line),
-    }))
+  const given = (option: keyof typeof EXAMPLES, lines: readonly string[], role: RunCheck['role']) =>
+    lines.map((line) => ({ role, command: wordsOf(option, line) }))
   const service = given('--healthy-if', listOption(input, 'healthyIf'), 'Service')
   if (service.some(({ command }) => command.some(hasPlaceholder)))
     throw usageError(
@@ -130,7 +131,7 @@ function checksOf(input: CommandInput): RunCheck[] {
   const all = [...service, ...given('--next-if', listOption(input, 'nextIf'), 'Recovery')]
   if (all.length > MAX_CHECKS)
     throw usageError(`a run can have at most ${MAX_CHECKS} checks`, 'join some of them in one script')
-  return all
+  return withNames(all)
 }
 
 function countChecks(input: CommandInput): RunOptions['checks'] {
@@ -178,6 +179,10 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     isDryRun: flag('dryRun') === true,
     isConfirmed: flag('yes') === true,
     retry: listOption(input, 'retry'),
+    retriesChanged: flag('retryChanged') === true,
+    clusterOptions: (['kubeconfig', 'context'] as const).flatMap((name) =>
+      [stringOption(input, name) ?? []].flat().flatMap((value) => [flagOf(name), value]),
+    ),
     assumeDone: listOption(input, 'assumeDone'),
     options: omitUndefined<Partial<RunOptions>>({
       ...limits,

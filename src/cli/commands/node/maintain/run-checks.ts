@@ -3,9 +3,8 @@
  * the planner or stored in the cluster.
  */
 
-import { basename } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
-import { describeEnding, judgesOneNode, type RunCheck } from '../../../../core/maintain/checks.ts'
+import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../../../../core/maintain/checks.ts'
 import type { CommandOutcome, RunOptions } from '../../../../core/maintain/record.ts'
 import { valuesOf } from '../../../../core/maintain/targets.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
@@ -25,7 +24,7 @@ interface CheckResult {
 }
 
 const titleOf = ({ check, node }: CheckResult): string =>
-  `${check.name} (${basename(check.command[0] ?? '')})${node === undefined ? '' : ` for ${node}`}`
+  `${optionOf(check)} (${check.name})${node === undefined ? '' : ` for ${node}`}`
 
 const describeFailure = (result: CheckResult): string =>
   `${titleOf(result)}: ${describeEnding(result.outcome)}${result.line && `: ${result.line}`}`

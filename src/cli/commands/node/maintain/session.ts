@@ -80,16 +80,6 @@ export const unreleasedError = ({ request }: Session, nodes: readonly Unreleased
     exitCode: EXIT.operationFailed,
   })
 
-export function howToRepair(suspects: readonly string[], { commands }: RunRecord): string {
-  const each = (flag: string): string => suspects.map((name) => `${flag} ${name}`).join(' ')
-  const done = [...commands].flatMap(([name, one]) => (isFinished(one) && !suspects.includes(name) ? name : []))
-  const others =
-    done.length === 0
-      ? ''
-      : ` the command has also run on ${someOf(done)}: add --retry for each that needs the correction;`
-  return `continue with --resume ${each('--retry')} and a corrected command;${others} if you have repaired it by hand or accept it as it is, use ${each('--assume-done')} in place of --retry; or give up with --abort`
-}
-
 export interface CordonedNode {
   readonly node: string
   readonly why: string

@@ -1,7 +1,7 @@
 /** Prints the plan of a run, and builds the confirmation question that follows it. */
 
 import { plural } from '../../../../base/plural.ts'
-import { shellQuoted } from '../../../../base/shell-quoted.ts'
+import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
@@ -17,8 +17,6 @@ export interface Choice {
   readonly plan: RolloutPlan
   readonly skipped: readonly SkippedNode[]
 }
-
-const asTyped = (word: string): string => (/^[\w./@:+=,{}-]+$/.test(word) ? word : shellQuoted(word))
 
 export function warnWithoutPlaceholder({ context, request: { verb, command, onlyIf = [] } }: Session): void {
   if (verb === 'retire' && command.some((word) => word.includes('{machine}'))) return

@@ -4,28 +4,24 @@
  *
  *   one trial pod is evicted -> its successor gets a node -> it is Ready on a target -> the soak ends -> the other pods follow
  *
+ * Each served workload then gets the same trial for itself (`untried.ts`), those of one batch side by side.
+ *
  * If no pod fits on a target, or the successor is scheduled elsewhere, the batch goes on without a proof.
  */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { parseDuration } from '../../../../api/duration.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
-import { MAX_RECORDED } from '../../../../api/v1alpha1/availability-status.ts'
-import type { Batch } from '../../../../api/v1alpha1/batch-status.ts'
-import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../../base/memoize.ts'
-import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { needsNewPlace } from '../../../drain/filters.ts'
-import { podName, toleratesCordon } from '../../../drain/pod.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import { podName } from '../../../drain/pod.ts'
 import { isRolledBack } from '../../limits/repair.ts'
 import type { ClusterNode } from '../../model.ts'
 import { serviceChecks } from '../../state/checks.ts'
-import { isSilent } from '../../state/leases.ts'
 import { isFailedReplacement } from '../../state/ledger.ts'
 import type { Problem } from '../../state/problem.ts'
-import { momentOf, type RunFacts } from '../../state/run-facts.ts'
-import { bounded } from '../../state/stored-lists.ts'
+import { momentOf, nodeDeadline, type RunFacts } from '../../state/run-facts.ts'
 import { letsPodsWait } from '../../state/surge.ts'
 import { isSuspect } from '../../state/suspect.ts'
 import { displacedPods } from '../evicted-pods.ts'
@@ -38,7 +34,8 @@ import type { WorkloadHealth } from '../workload-health.ts'
 import { disturbedWorkloads, healthOfPod, needsBatch, workloadHealth } from '../workload-health.ts'
 import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf, podsOfController } from '../workloads.ts'
 import { failingOnTargets, movedControllers, unreadyOnTargets } from './moved-pods.ts'
-import { checksTargets, inheritsTargets, isNewOnItsNode, lateReplacements, testedTargets } from './targets.ts'
+import { checksTargets, testedTargets } from './targets.ts'
+import { hasTrials, isWitness, provingNodes, untriedOfBatch, witnessesOf, workloadsOnTrial } from './untried.ts'
 
 /** The default soak time as a fraction of the time that a batch takes. It is small so that the soak adds little to a rollout. */
 const SOAK_SHARE = 0.1
@@ -46,6 +43,12 @@ const MAX_DEFAULT_SOAK_MS = 30_000
 
 /** The default soak time if there are service checks. It is longer because metrics lag behind the requests that they count. */
 const DEFAULT_SERVICE_SOAK_MS = 60_000
+
+/**
+ * The limit on how far soaks extend a batch's deadline, as a multiple of the soak time. Without a limit, a workload
+ * that keeps losing pods would restart the soak forever.
+ */
+export const MAX_EXTRA_SOAKS = 16
 
 const defaultSoakMs = (tookMs: number): number => Math.min(MAX_DEFAULT_SOAK_MS, tookMs * SOAK_SHARE)
 
@@ -60,13 +63,6 @@ export function soakMs(facts: RunFacts): number {
   // A node that does not return gets the longest default soak, because the loss of its machine cannot be undone.
   return facts.profile.fate === 'Returns' ? defaultSoakMs(batchMs(facts)) : MAX_DEFAULT_SOAK_MS
 }
-
-/**
- * Returns the nodes on which a Ready pod proves the change. Nodes that an earlier, failed operation changed count only
- * until this one has changed a node itself, because its change may be a different one.
- */
-export const provingNodes = (facts: RunFacts): ReadonlySet<string> =>
-  facts.lock.changed === undefined ? testedTargets(facts) : new Set(facts.lock.changed)
 
 /**
  * Returns true while no moved pod has yet proven that the change works. When nodes are removed without replacements,
@@ -93,124 +89,36 @@ export function nodesAwaitingProof(facts: RunFacts): ClusterNode[] {
   )
 }
 
-/**
- * Returns the moved pods that are Ready on changed nodes. A pod that tolerates the cordon is left out: it may have
- * returned before the change, so it does not show that a new pod can start.
- */
+/** Returns the moved pods that are Ready on targets. */
 function readyOnTargets(facts: RunFacts): TrimmedPod[] {
-  const nodes = provingNodes(facts)
-  if (nodes.size === 0) return []
+  if (provingNodes(facts).size === 0) return []
   return [...movedControllers(facts)]
     .flatMap((uid) => podsOfController(facts, uid))
-    .filter((pod) => nodes.has(nodeNameOf(pod)) && isReadyPod(facts, pod) && isNewOnItsNode(facts, pod))
-    .filter((pod) => needsNewPlace(pod) && !toleratesCordon(pod))
+    .filter((pod) => isWitness(facts, pod) && isReadyPod(facts, pod))
 }
+
+/** Returns the Ready pods whose soak is due: any moved pod until the change is proven, and then those of untried workloads. */
+export const podsOnTrial = memoize((facts: RunFacts): TrimmedPod[] =>
+  facts.lock.proven
+    ? workloadsOnTrial(facts).flatMap((workload) =>
+        witnessesOf(facts, workload).filter((pod) => isReadyPod(facts, pod)),
+      )
+    : readyOnTargets(facts),
+)
 
 export const soakingPod = (facts: RunFacts): TrimmedPod | undefined =>
   facts.lock.soakingPod === undefined
     ? undefined
-    : readyOnTargets(facts).find(({ metadata }) => metadata.uid === facts.lock.soakingPod)
+    : podsOnTrial(facts).find(({ metadata }) => metadata.uid === facts.lock.soakingPod)
 
-/** Returns the node of the pod that is about to prove the change by staying Ready, as a list of at most one name. */
-export const nodesOfProof = (facts: RunFacts): string[] =>
-  lacksProof(facts) ? [soakingPod(facts) ?? readyOnTargets(facts)[0] ?? []].flat().map(nodeNameOf) : []
-
-const NO_SOAK = { soakingPod: undefined, soakUntil: undefined }
-
-/**
- * The values that reset the soak and the proof in `status.operation`, for when the operation's change may differ from
- * the one that was tested.
- */
-export const NO_PROOF = {
-  ...NO_SOAK,
-  proven: undefined,
-  serviceSoak: undefined,
-  serviceFailures: undefined,
-  serviceProven: undefined,
+/** Returns the nodes of the pods that are about to prove the change, or their workloads, by staying Ready. */
+export function nodesOfProof(facts: RunFacts): string[] {
+  const pods = lacksProof(facts) ? [soakingPod(facts) ?? podsOnTrial(facts)[0] ?? []].flat() : podsOnTrial(facts)
+  return hasTrials(facts) ? [...new Set(pods.map(nodeNameOf))].slice(0, MAX_PROVING_NODES) : []
 }
 
-/**
- * Returns the lock with these nodes recorded as changed. The operation's first own change discards any proof that came
- * from the nodes of an earlier attempt.
- */
-export function withChanged(lock: OperationLock, nodes: readonly string[]): OperationLock {
-  if (nodes.length === 0) return lock
-  const changed = [...(lock.changed ?? []), ...nodes].slice(-MAX_RECORDED)
-  return omitUndefined<OperationLock>({
-    ...lock,
-    changed,
-    ...(lock.changed === undefined && NO_PROOF),
-  })
-}
-
-/**
- * Returns the `status.unprovenNodes` to write when the operation ends. It includes the replacements that are not in
- * service yet, because they may enter it before the next operation begins.
- */
-export function unprovenNodesAfter(facts: RunFacts): string[] | undefined {
-  if (!inheritsTargets(facts)) return undefined
-  const tested = lacksProof(facts) || facts.lock.suspicion ? testedTargets(facts) : []
-  return bounded([...new Set([...tested, ...lateReplacements(facts)])])
-}
-
-/** Returns the lock with the progress of the soak, and with the time since which moved pods have been failing on changed nodes. */
-export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
-  if (!checksTargets(facts) || lock.suspicion !== undefined) return lock
-  const next = lock.proven ? lock : withSoak(facts, lock)
-  const { unready, failing } = unreadyOnTargets(facts)
-  // `failingSince` is kept while pods are unready or soaking, because a pod in a crash loop is Ready now and then,
-  // which must not restart the timer.
-  const isInDoubt = unready.length > 0 || next.soakingPod !== undefined
-  if (failing.length > 0) return { failingSince: formatTimestamp(facts.now), ...next }
-  return isInDoubt ? next : omitUndefined<OperationLock>({ ...next, failingSince: undefined })
-}
-
-const withSoakTime = (batch: Batch | undefined, ms: number): Batch | undefined =>
-  batch && { ...batch, soakSeconds: Math.max(batch.soakSeconds ?? 0, Math.ceil(ms / 1000)) }
-
-/**
- * Adds `ms`, the delay with which Kobe noticed the end of the soak, to the batch's soak time. The drain was paused
- * during that delay, which can be long if the operator was down.
- */
-const withOverrun = (batch: Batch | undefined, ms: number): Batch | undefined =>
-  batch?.soakSeconds === undefined ? batch : { ...batch, soakSeconds: batch.soakSeconds + Math.floor(ms / 1000) }
-
-/**
- * Returns true if the pod whose readiness is being timed was deleted. Another pod then continues the soak, which would
- * otherwise never end for a workload that replaces its pods often.
- */
-const isSoakingPodDeleted = ({ lock, observed: { scheduling } }: RunFacts): boolean =>
-  lock.soakingPod !== undefined &&
-  scheduling?.pods.every(({ metadata }) => metadata.uid !== lock.soakingPod || metadata.deletionTimestamp) === true
-
-const mayAcceptProof = (facts: RunFacts, { serviceSoak }: OperationLock, pod: TrimmedPod): boolean =>
-  failingOnTargets(facts) === undefined &&
-  !isSilent(facts, nodeNameOf(pod)) &&
-  (serviceChecks(facts).length === 0 || (serviceSoak?.stage === 'Trial' && serviceSoak.passed === true))
-
-function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
-  const soaking = soakingPod(facts)
-  const pod = soaking ?? readyOnTargets(facts)[0]
-  const goesOn = soaking !== undefined || isSoakingPodDeleted(facts)
-  if (pod === undefined) return goesOn ? lock : omitUndefined<OperationLock>({ ...lock, ...NO_SOAK })
-  const until = goesOn ? momentOf(lock.soakUntil, 0) : facts.now + soakMs(facts)
-  // The change is now proven. `holdSince` is cleared because the soak must not count against the timeout of a wait between batches.
-  if (facts.now >= until && mayAcceptProof(facts, lock, pod))
-    return omitUndefined<OperationLock>({
-      ...lock,
-      ...NO_SOAK,
-      proven: true,
-      holdSince: undefined,
-      batch: withOverrun(lock.batch, facts.now - until),
-    })
-  if (soaking !== undefined) return lock
-  return omitUndefined<OperationLock>({
-    ...lock,
-    soakingPod: pod.metadata.uid,
-    soakUntil: new Date(until).toISOString(),
-    batch: withSoakTime(lock.batch, soakMs(facts)),
-  })
-}
+/** The most nodes whose Leases are read for one soak. */
+const MAX_PROVING_NODES = 50
 
 /**
  * Returns when the current soak ends. After the first batch, the changed nodes' DaemonSet pods also get the default
@@ -226,6 +134,14 @@ export function soakEndsAt(facts: RunFacts): number {
   return Math.max(momentOf(soakUntil, 0), daemonsUntil)
 }
 
+/** Returns a phrase that names the workloads on trial. */
+export const describeTrial = (facts: RunFacts): string =>
+  `trying ${someOf(workloadsOnTrial(facts).map(({ name }) => name))} on ${facts.profile.words.target}s`
+
+/** Returns true if the workloads on trial are still undecided after `nodeTimeout`. They then stay untried, and hold nothing. */
+export const isTrialOverdue = (facts: RunFacts): boolean =>
+  facts.now >= nodeDeadline(facts, facts.lock.trialSince) + soakMs(facts)
+
 /**
  * Returns a problem until the soak ends. The first moved pods are watched for a while, because a pod without a
  * readiness probe is Ready until its first crash.
@@ -234,10 +150,10 @@ export function soakProblem(facts: RunFacts): Problem | undefined {
   const until = soakEndsAt(facts)
   if (facts.now >= until) return undefined
   const pod = soakingPod(facts)
-  const what =
-    pod === undefined
-      ? 'the pods of the first batch'
-      : `${podName(pod)} on the ${facts.profile.words.target} ${nodeNameOf(pod)}`
+  const first = pod
+    ? `${podName(pod)} on the ${facts.profile.words.target} ${nodeNameOf(pod)}`
+    : 'the pods of the first batch'
+  const what = facts.lock.proven ? `${describeTrial(facts)}: their moved pods` : first
   return { reason: NodeReason.Baking, message: `${what} must stay Ready until ${formatTimestamp(until)}` }
 }
 
@@ -289,6 +205,17 @@ function triedWorkloads(facts: RunFacts): WorkloadHealth[] {
   return workload === undefined ? [] : [workloadHealth(facts, workload)]
 }
 
+/** Returns a problem while a moved pod of an untried workload is in its soak, or may yet land on a target. */
+export function openTrialProblem(facts: RunFacts): Problem | undefined {
+  if (!facts.lock.proven || isTrialOverdue(facts)) return undefined
+  if (workloadsOnTrial(facts).length === 0)
+    return unplacedProblem(
+      facts,
+      untriedOfBatch(facts).map((workload) => workloadHealth(facts, workload)),
+    )
+  return soakProblem(facts) ?? { reason: NodeReason.PodsNotReady, message: describeTrial(facts) }
+}
+
 /**
  * Returns why the batch must wait for evidence that pods run on the nodes changed so far, or undefined if it need not
  * wait. The evidence is a moved pod that stays Ready on such a node for the soak time. `isDrained` is false when the
@@ -296,7 +223,8 @@ function triedWorkloads(facts: RunFacts): WorkloadHealth[] {
  */
 export function proofProblem(facts: RunFacts, isDrained = false): Problem | undefined {
   const failing = failingOnTargets(facts)
-  if (failing !== undefined || !lacksProof(facts) || hasPodsWaitingForBatch(facts)) return failing
+  if (failing !== undefined || !hasTrials(facts) || hasPodsWaitingForBatch(facts)) return failing
+  if (!lacksProof(facts)) return isDrained ? openTrialProblem(facts) : undefined
   const pod = unreadyOnTargets(facts).unready[0] ?? readyOnTargets(facts)[0]
   if (pod === undefined) return unplacedProblem(facts, isDrained ? disturbedWorkloads(facts) : triedWorkloads(facts))
   const message = `${podName(pod)} has yet to show that the ${facts.profile.words.target} ${nodeNameOf(pod)} runs pods`

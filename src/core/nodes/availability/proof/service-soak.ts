@@ -2,7 +2,7 @@
  * Tests a change of nodes with the cluster's service checks. They must pass for the soak time, without a break, at
  * these points:
  *
- *   Trial     while the first moved pod soaks on a changed node
+ *   Trial     while the first moved pod, or those of untried workloads, soak on targets
  *   Drain     after the rest of that drain, before the drained nodes go down
  *   the end   after the last node
  *
@@ -26,7 +26,7 @@ import { truncate } from '../../state/step-view.ts'
 import { strandedProblem } from '../recovery.ts'
 import { isLive, nodeNameOf, podsOfController, workloadOfPod } from '../workloads.ts'
 import { movedControllers } from './moved-pods.ts'
-import { hasPodsWaitingForBatch, nodesAwaitingProof, soakMs } from './proof.ts'
+import { describeTrial, hasPodsWaitingForBatch, MAX_EXTRA_SOAKS, nodesAwaitingProof, soakMs } from './proof.ts'
 import { isNewOnItsNode, targetNodes } from './targets.ts'
 
 type ServiceSoak = NonNullable<OperationLock['serviceSoak']>
@@ -37,14 +37,11 @@ const MAX_FAILURES = 3
 /** The time within which failed results count as one failure. Checks run every five seconds. */
 const FAILURE_SPACING_MS = 4_000
 
-/**
- * The limit on how far soaks extend a batch's deadline, as a multiple of the soak time. Without a limit, a workload
- * that keeps losing pods would restart the soak forever.
- */
-const MAX_EXTRA_SOAKS = 8
-
-export const movedPodsOnTargets = (facts: RunFacts): TrimmedPod[] =>
-  [...movedControllers(facts)]
+export const movedPodsOnTargets = (
+  facts: RunFacts,
+  controllers: Iterable<string> = movedControllers(facts),
+): TrimmedPod[] =>
+  [...controllers]
     .flatMap((uid) => podsOfController(facts, uid))
     .filter((pod) => targetNodes(facts).has(nodeNameOf(pod)) && isLive(pod) && isNewOnItsNode(facts, pod))
     .filter((pod) => needsNewPlace(pod) && workloadOfPod(facts, pod) !== undefined)
@@ -53,8 +50,9 @@ const hasServiceSoak = (facts: RunFacts): boolean => serviceChecks(facts).length
 
 function dueStage(facts: RunFacts): ServiceSoak['stage'] | undefined {
   const { serviceProven, soakingPod, batches = 0 } = facts.lock
-  if (serviceProven || !hasServiceSoak(facts)) return undefined
+  if (!hasServiceSoak(facts)) return undefined
   if (soakingPod !== undefined) return 'Trial'
+  if (serviceProven) return undefined
   if (targetNodes(facts).size === 0 || nodesAwaitingProof(facts).length === 0) return undefined
   // Once two batches are complete, another soak is useful only if a moved pod has reached a changed node.
   return batches <= 1 || movedPodsOnTargets(facts).length > 0 ? 'Drain' : undefined
@@ -88,7 +86,8 @@ function soakingProblem(facts: RunFacts, earliest: number): Problem {
       message: describeResult(facts, failing, resultOfCheck(facts, failing)),
     }
   const message = `the service ${checks.length === 1 ? 'check' : 'checks'} ${named(checks)} must pass until ${until}`
-  return { reason: NodeReason.Baking, message }
+  const isTrial = facts.lock.proven && facts.lock.soakingPod !== undefined
+  return { reason: NodeReason.Baking, message: isTrial ? `${describeTrial(facts)}: ${message}` : message }
 }
 
 function withFailure(facts: RunFacts, lock: OperationLock, since: number): OperationLock {

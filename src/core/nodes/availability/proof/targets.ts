@@ -14,6 +14,7 @@ import { launchedAtOf } from '../../state/out-of-date.ts'
 import { completedRestart } from '../../state/restart.ts'
 import type { RunFacts } from '../../state/run-facts.ts'
 import { differs, momentOf } from '../../state/run-facts.ts'
+import { surges } from '../../state/surge.ts'
 import { createdAt } from '../pod-health.ts'
 import { nodeNameOf } from '../workloads.ts'
 
@@ -99,3 +100,9 @@ export function lateReplacements({ profile, lock, observed }: RunFacts): string[
   const late = observed.members.filter((one) => isInLedger(observed, one) && notInService(observed, one) !== undefined)
   return late.flatMap(({ node }) => node?.name ?? [])
 }
+
+/** Returns true if a target exists, or will have joined, when these nodes are drained. */
+export const hasTargetFor = (facts: RunFacts, members: readonly ClusterNode[]): boolean =>
+  facts.assumedTried !== undefined ||
+  [...targetNodes(facts)].some((name) => facts.byName.get(name)?.type === 'worker') ||
+  (facts.profile.launchesMachines && surges(facts, members))

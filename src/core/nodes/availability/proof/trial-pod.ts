@@ -6,7 +6,6 @@ import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../../drain/filters.ts'
 import type { BlockCause } from '../../../drain/model.ts'
 import { isCritical, podName, toleratesCordon } from '../../../drain/pod.ts'
-import { successorFits } from '../../../placement/successor-fits.ts'
 import type { Problem } from '../../state/problem.ts'
 import { isForced, type RunFacts } from '../../state/run-facts.ts'
 import { keptPods } from '../index.ts'
@@ -14,19 +13,14 @@ import { hasMembers } from '../members.ts'
 import { isFlapping } from '../pod-health.ts'
 import { type WorkloadHealth, workloadHealth } from '../workload-health.ts'
 import { findWorkload, isLive, leavingWorkloads, nodeNameOf } from '../workloads.ts'
-import { hasPodsWaitingForBatch, lacksProof, nodesAwaitingProof, pendingTrial, provingNodes } from './proof.ts'
+import { hasPodsWaitingForBatch, lacksProof, nodesAwaitingProof, pendingTrial } from './proof.ts'
+import { fitsOnTarget } from './untried.ts'
 
 /**
  * The drain states in which a pod may be the trial pod. In any other, its eviction was refused or has to wait, and the
  * whole drain would wait with it.
  */
 const UNHINDERED: ReadonlySet<BlockCause> = new Set(['NotTried', 'Terminating', 'AwaitsSuccessor'])
-
-/**
- * The maximum number of changed nodes, the latest ones, on which Kobe looks for room for a trial pod. The search runs
- * in every reconcile until a pod is chosen.
- */
-const MAX_CHECKED_NODES = 50
 
 function causeOf({ byName }: RunFacts, pod: TrimmedPod): BlockCause {
   const blockers = byName.get(nodeNameOf(pod))?.drain?.blockers
@@ -55,7 +49,6 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const isEvicted = stored !== undefined && (pending === undefined || causeOf(facts, pending) === 'Terminating')
   if (scheduling === undefined || isEvicted || !lacksProof(facts) || isForced(facts)) return stored
   const from = new Set(nodesAwaitingProof(facts).map(({ name }) => name))
-  const to = [...provingNodes(facts)].slice(-MAX_CHECKED_NODES)
   const candidates = leavingWorkloads(facts)
     .map((workload) => workloadHealth(facts, workload))
     // Workloads that already have an unready pod are skipped, because the failure of another would say nothing about its node.
@@ -66,7 +59,7 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
     )
   const chosen =
     candidates.find(({ pod }) => pod === pending) ??
-    candidates.find(({ pod }) => successorFits(scheduling, pod, to)) ??
+    candidates.find(({ pod }) => fitsOnTarget(facts, pod)) ??
     // When nodes are removed without replacements, a pod that fits nowhere is acceptable, because an autoscaler is expected to add a node.
     (facts.profile.fate === 'Removed' ? candidates[0] : undefined)
   return chosen && { pod: chosen.pod.metadata.uid, workload: chosen.workload.uid }

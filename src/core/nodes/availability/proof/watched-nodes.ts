@@ -15,6 +15,7 @@ import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import type { ClusterNode, HealthFacts } from '../../model.ts'
 import { activeChecks, nodeChecks, resultOfCheck } from '../../state/checks.ts'
+import { isRetried } from '../../state/command.ts'
 import type { Barrier } from '../../state/in-service.ts'
 import { barrierId, barrierIdsOf, barriersOf } from '../../state/in-service.ts'
 import { allowedTaintKeys, overridesOf } from '../../state/overrides.ts'
@@ -100,8 +101,7 @@ export const isOutOfService = (member: ClusterNode): boolean =>
   isSuspect(member) || !isServing(member) || member.node?.keepsCordon === true
 
 /** Returns true if the node's last change has failed or has not finished, so its current taints may be a result of that change. */
-export const isUnsettled = (member: ClusterNode): boolean =>
-  isOutOfService(member) || member.machine?.command?.isRetried === true
+export const isUnsettled = (member: ClusterNode): boolean => isOutOfService(member) || isRetried(member)
 
 /**
  * Returns the watched nodes of earlier batches that a new batch keeps watching. Those that accept pods and pass their

@@ -24,8 +24,9 @@ import { daemonsWith } from '../daemons.ts'
 import { newVictims } from '../evicted-pods.ts'
 import { awaitsSuccessors } from '../index.ts'
 import { keptForProof } from '../proof/kept-pods.ts'
-import { soakEndsAt, soakProblem, withChanged, withProof } from '../proof/proof.ts'
+import { soakEndsAt, soakProblem } from '../proof/proof.ts'
 import { withServiceSoak } from '../proof/service-soak.ts'
+import { withChanged, withProof } from '../proof/soak-record.ts'
 import { newReplacements } from '../proof/targets.ts'
 import { dueTrialProblem, trialPodOf } from '../proof/trial-pod.ts'
 import { watchedWith, watchedWithNew } from '../proof/watched-nodes.ts'
@@ -196,7 +197,15 @@ function movedClaims(facts: RunFacts, { surge, movedClaims: stored = [] }: Batch
  * small in a large cluster.
  */
 export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): OperationLock {
-  const { holdSince: _over, recoveryWaitSince: _recovered, evicted, workloads, repairs, ...lock } = facts.lock
+  const {
+    holdSince: _over,
+    recoveryWaitSince: _recovered,
+    trialSince: _givenUp,
+    evicted,
+    workloads,
+    repairs,
+    ...lock
+  } = facts.lock
   return omitUndefined<OperationLock>({
     ...lock,
     evicted: evicted?.slice(-MAX_RECORDED),

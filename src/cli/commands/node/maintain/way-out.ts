@@ -1,0 +1,55 @@
+/** Tells the user how to repair the nodes that a command of `kobe node maintain` has broken, as a command line that can be run. */
+
+import { asTyped } from '../../../../base/shell-quoted.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import { optionOf } from '../../../../core/maintain/checks.ts'
+import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
+import type { MaintainRequest } from './request.ts'
+
+/** Adds every node whose command has run to the nodes to retry, if the request has `--retry-changed`. */
+export function withChangedRetried(request: MaintainRequest, record: RunRecord | undefined): MaintainRequest {
+  const changed = [...((request.retriesChanged && record?.commands) || [])].flatMap(([name, command]) =>
+    command.outcome === undefined || request.assumeDone.includes(name) ? [] : name,
+  )
+  return changed.length === 0 ? request : { ...request, retry: [...new Set([...request.retry, ...changed])] }
+}
+
+export interface WayOut {
+  /** The advice, which has no word of the user's commands, and so can be written to a report. */
+  readonly advice: string
+  readonly commandLine: string
+}
+
+/**
+ * Returns how to run a corrected command on the suspect nodes, or on all changed nodes if none is suspect. Kobe stores
+ * neither the command nor the checks, so the command line repeats them. The run remembers its other options.
+ */
+export function wayOut(request: MaintainRequest, { commands }: RunRecord, suspects: readonly string[]): WayOut {
+  const others = [...commands].flatMap(([name, one]) => (isFinished(one) && !suspects.includes(name) ? name : []))
+  const checks = request.checks.flatMap((check) => [optionOf(check), check.command.map(asTyped).join(' ')])
+  const retries = suspects.length === 0 ? ['--retry-changed'] : suspects.flatMap((name) => ['--retry', name])
+  const words = [
+    ...request.clusterOptions,
+    '--resume',
+    ...retries,
+    ...checks,
+    ...(request.isConfirmed ? ['--yes'] : []),
+  ]
+  const choices =
+    suspects.length === 0
+      ? [
+          `if the command is the cause, correct it and run it again on ${someOf(others)} with --resume --retry-changed`,
+          'otherwise repeat your command line with --resume',
+        ]
+      : [
+          `correct the command, and run it again on ${someOf(suspects)} with --resume and --retry`,
+          ...(others.length === 0
+            ? []
+            : [`it has also run on ${someOf(others)}: add --retry-changed to correct those too`]),
+          'if you have repaired a node by hand or accept it as it is, use --assume-done in place of --retry',
+        ]
+  return {
+    advice: [...choices, 'or give up with --abort'].join('; '),
+    commandLine: ['kobe node maintain', ...[...words, '--', ...request.command].map(asTyped)].join(' '),
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Finds the served workloads that have yet to be tried on a target. A change may break only one workload, and a service
+ * check sees only the pods that have moved, so one pod's proof says little about the others.
+ *
+ * No list of workloads is stored. A workload is tried if it has a pod on a target that is no newer than
+ * `status.operation.triedUntil`, because such a pod has been there throughout a soak that has passed.
+ */
+
+import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
+import { memoize, memoizePair } from '../../../../base/memoize.ts'
+import { needsNewPlace } from '../../../drain/filters.ts'
+import { toleratesCordon } from '../../../drain/pod.ts'
+import { servicesOf } from '../../../drain/services.ts'
+import type { SchedulingFacts } from '../../../placement/model.ts'
+import { successorFits } from '../../../placement/successor-fits.ts'
+import type { RunFacts } from '../../state/run-facts.ts'
+import { momentOf } from '../../state/run-facts.ts'
+import { createdAt } from '../pod-health.ts'
+import type { Workload } from '../workloads.ts'
+import { allWorkloads, findWorkload, isLive, isReadyPod, isRevised, nodeNameOf, workloadRecords } from '../workloads.ts'
+import { unreadyOnTargets } from './moved-pods.ts'
+import { checksTargets, isNewOnItsNode, testedTargets } from './targets.ts'
+
+/**
+ * Returns the nodes on which a Ready pod proves the change. Nodes that an earlier, failed operation changed count only
+ * until this one has changed a node itself, because its change may be a different one.
+ */
+export const provingNodes = memoize(
+  (facts: RunFacts): ReadonlySet<string> =>
+    facts.lock.changed === undefined ? testedTargets(facts) : new Set(facts.lock.changed),
+)
+
+/** Returns true if the operation tries workloads at all. */
+export const hasTrials = (facts: RunFacts): boolean => facts.spec.pace.canary !== 'Off' && checksTargets(facts)
+
+/**
+ * Returns true if the pod can show that pods start on a target. A pod that tolerates the cordon cannot, because it may
+ * have returned to its node before the change.
+ */
+export const isWitness = (facts: RunFacts, pod: TrimmedPod): boolean =>
+  provingNodes(facts).has(nodeNameOf(pod)) &&
+  isLive(pod) &&
+  needsNewPlace(pod) &&
+  !toleratesCordon(pod) &&
+  isNewOnItsNode(facts, pod)
+
+const awaitedPods = memoize((facts: RunFacts): ReadonlySet<TrimmedPod> => new Set(unreadyOnTargets(facts).unready))
+
+/** Returns the workload's pods that a soak can test. A pod that is excused for not being Ready is left out. */
+export const witnessesOf = memoizePair((facts: RunFacts, { pods }: Workload): TrimmedPod[] =>
+  pods.filter((pod) => isWitness(facts, pod) && (isReadyPod(facts, pod) || awaitedPods(facts).has(pod))),
+)
+
+/** Returns true if a Service selects the workload, and the operation answers for its pods. */
+export function isServed(facts: RunFacts, workload: Workload): boolean {
+  const pod = workload.pods.find(needsNewPlace)
+  if (pod === undefined || workload.optsOut || toleratesCordon(pod)) return false
+  return servicesOf(pod, facts.observed.scheduling?.services).length > 0
+}
+
+/** Returns true for a served workload that no soak has covered yet, unless it fails by itself or has a new revision. */
+export const isUntried = memoizePair((facts: RunFacts, workload: Workload): boolean => {
+  if (!hasTrials(facts) || facts.assumedTried?.has(workload.uid) || !isServed(facts, workload)) return false
+  if (workloadRecords(facts.lock).get(workload.uid)?.flapping || isRevised(facts, workload)) return false
+  const triedUntil = momentOf(facts.lock.triedUntil, -1)
+  return !workload.pods.some((pod) => isWitness(facts, pod) && createdAt(pod) <= triedUntil)
+})
+
+/** Returns the untried workloads of which the operation has moved pods. */
+export const movedUntried = memoize((facts: RunFacts): Workload[] =>
+  (hasTrials(facts) ? (facts.lock.workloads ?? []) : [])
+    .flatMap(({ uid }) => findWorkload(facts, uid) ?? [])
+    .filter((workload) => isUntried(facts, workload)),
+)
+
+/** Returns those of `movedUntried` that the running batch has moved. An earlier trial that was given up does not hold it. */
+export const untriedOfBatch = (facts: RunFacts): Workload[] =>
+  movedUntried(facts).filter(({ uid }) => {
+    const { recovered, recoveredAt = '' } = workloadRecords(facts.lock).get(uid) ?? {}
+    return !recovered || recoveredAt >= (facts.batch?.startedAt ?? '')
+  })
+
+/** Returns the untried workloads that have a pod on a target, and so are in their soak or about to begin it. */
+export const workloadsOnTrial = memoize((facts: RunFacts): Workload[] =>
+  untriedOfBatch(facts).filter((workload) => witnessesOf(facts, workload).length > 0),
+)
+
+const servedWorkloads = memoize((_observation: SchedulingFacts): { all?: Workload[] } => ({}))
+
+const nodesOfPods = memoize((pods: readonly TrimmedPod[]): string[] => [
+  ...new Set(pods.filter(isLive).map(nodeNameOf)),
+])
+
+/**
+ * Returns a score for each node that runs untried workloads, which is higher the more of them it has. Of two nodes with
+ * as many, the one whose workloads run on fewer nodes scores higher, because those would otherwise meet the change last.
+ */
+export const trialScores = memoize((facts: RunFacts): ReadonlyMap<string, number> => {
+  const { scheduling } = facts.observed
+  const scores = new Map<string, number>()
+  if (scheduling === undefined || !hasTrials(facts)) return scores
+  // A dry run asks again for each of its batches.
+  const served = servedWorkloads(scheduling)
+  served.all ??= allWorkloads(facts).filter((workload) => isServed(facts, workload))
+  for (const { pods } of served.all.filter((one) => !facts.assumedTried?.has(one.uid) && isUntried(facts, one))) {
+    const nodes = nodesOfPods(pods)
+    for (const node of nodes) scores.set(node, (scores.get(node) ?? 0) + 1 + 1 / (nodes.length * MAX_PODS_OF_NODE))
+  }
+  return scores
+})
+
+/** More than the pods that fit on a node, so that the fractions of a score add up to less than one workload. */
+const MAX_PODS_OF_NODE = 1_000
+
+/** The most targets, the latest ones, on which Kobe looks for room for a pod. The search runs in every reconcile until the pod has moved. */
+const MAX_CHECKED_NODES = 50
+
+const checkedTargets = memoize((facts: RunFacts): string[] => [...provingNodes(facts)].slice(-MAX_CHECKED_NODES))
+
+export function fitsOnTarget(facts: RunFacts, pod: TrimmedPod): boolean {
+  const { scheduling } = facts.observed
+  return scheduling !== undefined && successorFits(scheduling, pod, checkedTargets(facts))
+}

@@ -1,0 +1,50 @@
+/** Says in the result of an operation what its trials have not covered, and how far a suspect change has spread. */
+
+import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { SERVICE_CHECK_FAILED } from '../../../api/v1alpha1/operation-result.ts'
+import { plural } from '../../../base/plural.ts'
+import { lacksProof } from '../availability/proof/proof.ts'
+import { targetNodes } from '../availability/proof/targets.ts'
+import { movedUntried } from '../availability/proof/untried.ts'
+import { titled } from '../availability/records/interruptions.ts'
+import { hasDisrupted } from '../limits/repair.ts'
+import { activeChecks, isFailing, resultOfCheck } from '../state/checks.ts'
+import { named } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { blamedNodes } from '../state/suspect.ts'
+
+export function missingProof(facts: RunFacts, { phase }: Outcome): string | undefined {
+  const { profile, lock } = facts
+  // Staying nodes have no change of their own, so they need a proof only if pods had to move.
+  const needsProof = { Returns: lock.changed, Replaced: hasDisrupted(facts), Removed: lock.evicted }[profile.fate]
+  return phase === 'Succeeded' && needsProof && lacksProof(facts)
+    ? `Not proven: no pod that Kobe moved has run on a ${profile.words.target}`
+    : undefined
+}
+
+/** Returns a sentence about the served workloads that the operation has moved but never tried, if it has succeeded. */
+export function neverTried(facts: RunFacts, { phase }: Outcome): string[] {
+  const names = phase === 'Succeeded' && facts.lock.proven ? movedUntried(facts).map(({ name }) => name) : []
+  return titled(`Never tried on a ${facts.profile.words.target}`, names)
+}
+
+/** Returns a sentence that counts the nodes which have the same change as the suspect ones, and may have the same fault. */
+export function sameChange(facts: RunFacts): string[] {
+  const blamed = facts.profile.fate === 'Removed' ? [] : blamedNodes(facts.lock)
+  const { lock, profile } = facts
+  const others = [...targetNodes(facts)].filter((name) => !blamed.includes(name) && facts.byName.has(name))
+  // The list of changed nodes keeps only the latest, so the count of finished nodes is used if it is larger.
+  const count = Math.max(others.length, profile.fate === 'Returns' ? (lock.done ?? 0) - blamed.length : 0)
+  return blamed.length === 0 || count === 0
+    ? []
+    : [`${plural(count, 'other node has', 'other nodes have')} the same change: ${named(others)}`]
+}
+
+/** Returns the alarm for a service check that has stopped the operation, or has made nodes suspect. */
+export function serviceAlarm(facts: RunFacts, reason: string | undefined): string[] {
+  const isFailingNow = activeChecks(facts).some(
+    (check) => check.role === 'Service' && isFailing(resultOfCheck(facts, check)),
+  )
+  const hasFailed = facts.lock.suspicion?.raisedBy === 'ServiceCheck' || (reason !== undefined && isFailingNow)
+  return hasFailed ? [SERVICE_CHECK_FAILED] : []
+}
