@@ -57,6 +57,23 @@ describe('the rules of the drain helper', () => {
     },
   )
 
+  test('a refused pod is asked again as soon as its budget opens, once for each version of the budget', () => {
+    const budgetAt = (resourceVersion: string, disruptionsAllowed: number) => ({
+      metadata: { namespace: 'default', name: 'app', uid: 'uid-app', resourceVersion },
+      spec: { selector: { matchLabels: { app: 'app' } } },
+      status: { disruptionsAllowed, expectedPods: 2, desiredHealthy: 1 },
+    })
+    type Budget = ReturnType<typeof budgetAt>
+    const askedWith = (refusing: Budget, current: Budget) => {
+      const context = { now: 0, policy: DEFAULT_DRAIN_POLICY, jitter: 0, budget: refusing }
+      const memory = recordAnswer(new Map(), 'a', { answer: 'Budget', message: 'refused' }, context)
+      return asked(planDrain(observe({ pods: [pod('a')], budgets: [current], memory }), 1))
+    }
+    expect(askedWith(budgetAt('1', 0), budgetAt('2', 1))).toEqual(['Evict a'])
+    expect(askedWith(budgetAt('1', 0), budgetAt('2', 0))).toEqual([])
+    expect(askedWith(budgetAt('2', 1), budgetAt('2', 1))).toEqual([])
+  })
+
   test.each([
     ['its own timeout', 1_800_000, 300_000],
     ['what is left of the operation', 120_000, 120_000],

@@ -54,14 +54,14 @@ describe.concurrent('the checks of kobe node maintain', { timeout: 300_000 }, ()
     const { client } = world
     const stored = [await client.get(CONFIG_MAPS, RUN_OBJECT), await client.list(NODES), await client.list(EVENTS)]
     expect(JSON.stringify(stored) + world.read('first.md')).not.toMatch(/hunter2|swordfish|\.\/check/)
-    expect(world.read('first.md')).toMatch(/`--next-if` \| `worker-1` \| fails: `it exited with 3`/)
+    expect(world.read('first.md')).toMatch(/`check #2` \| `worker-1` \| fails: `it exited with 3`/)
     expect(world.read('asked')).toMatch(/^p99 swordfish prod +0\ndns worker-1 prod +0\n/)
 
     world.script('worker-1', ': >dns.red')
     await expectEnd(world.maintain('--resume --retry worker-1'), 11, '1 check of --healthy-if and 1 check of --next-if')
     const resumed = world.maintain(`--resume --retry worker-1 ${checks}`)
     await expectFinished(world, resumed, ['worker-1', 'worker-1', 'worker-2', 'worker-3'])
-    expect(resumed.output()).toContain('Judged by readiness and --healthy-if, --next-if.')
+    expect(resumed.output()).toContain('Judged by readiness and check #1, check #2.')
   })
 
   test('a resume keeps --ask-timeout', async () => {

@@ -14,8 +14,8 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
     [
       'a new node is no target',
       TARGETS,
-      'if (!profile.launchesMachines ||',
-      'if (true ||',
+      'if (!profile.launchesMachines || batch',
+      'if (true || batch',
       'pods crash within the set soak under rotate',
     ],
     [
@@ -140,6 +140,29 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
       'if (unreachable !== undefined)',
       'if (false)',
       'a node of the pool is unreachable under empty',
+    ],
+  ]),
+  ...breaking('N40', [
+    [
+      'an untried workload moves all of its pods at once',
+      'availability/index',
+      '  keptWhileUntried,\n  keptForProof',
+      '  keptForProof',
+      'a workload crashes after others have passed under rotate',
+    ],
+    [
+      'nodes with untried workloads keep their place',
+      'batches/pick-batch',
+      'if (!scores?.size) return members',
+      'return members',
+      "only one workload's pods crash under rotate",
+    ],
+    [
+      'the service checks judge only the first trial',
+      'availability/proof/service-soak',
+      "if (soakingPod !== undefined) return 'Trial'",
+      "if (soakingPod !== undefined && !facts.lock.proven) return 'Trial'",
+      "only one workload's service check fails under rollout",
     ],
   ]),
 ]

@@ -112,6 +112,14 @@ export const BAD_CHANGES = {
       onVictim(cell)
     },
   },
+  'a workload crashes after others have passed': {
+    ...ONE_VICTIM,
+    chosen: 3,
+    apps: [WEB, deployment('api', 2), deployment('shop', 3, { homes: [3, 3, 3] })],
+    begin: (cell) => onVictim(cell, (pod) => cell.script(pod, { 'crash-after': '10s' })),
+    // The node with two workloads goes before that of `shop`. It passes its trial, and so is not given back.
+    expects: (way) => ({ ...ONE_VICTIM.expects(way), costs: COST_OF_BAD_CHANGE[way.fate] + 1, givesBack: false }),
+  },
   'the first target loses power on trial': {
     apps: [WEB],
     // The soak outlasts half of the Lease, and ends before the Node stops being Ready.
