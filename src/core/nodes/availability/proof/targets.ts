@@ -29,10 +29,7 @@ export const checksTargets = (facts: RunFacts): boolean => movesPods(facts) && f
  * Returns the time since which the pods of a node that Kobe has neither changed nor launched count as moved, or
  * undefined if the node is no such target.
  */
-export function trialSince(
-  { lock: { scale, startedAt } }: RunFacts,
-  { name, machine }: ClusterNode,
-): number | undefined {
+function trialSince({ lock: { scale, startedAt } }: RunFacts, { name, machine }: ClusterNode): number | undefined {
   if (scale === undefined) return machine?.command?.trialSince
   return scale.nodes.includes(name) ? undefined : momentOf(startedAt, 0)
 }
