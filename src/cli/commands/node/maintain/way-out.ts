@@ -14,6 +14,13 @@ export function withChangedRetried(request: MaintainRequest, record: RunRecord |
   return changed.length === 0 ? request : { ...request, retry: [...new Set([...request.retry, ...changed])] }
 }
 
+/**
+ * Returns a check's words as one option value. Kobe splits that value without a shell, so only spaces, quotes and
+ * backslashes need quoting. Double quotes are used because the whole value is printed inside single ones.
+ */
+const asOptionValue = (words: readonly string[]): string =>
+  words.map((word) => (/^[^\s'"\\]+$/.test(word) ? word : `"${word.replace(/["\\]/g, '\\$&')}"`)).join(' ')
+
 export interface WayOut {
   /** The advice, which has no word of the user's commands, and so can be written to a report. */
   readonly advice: string
@@ -26,7 +33,7 @@ export interface WayOut {
  */
 export function wayOut(request: MaintainRequest, { commands }: RunRecord, suspects: readonly string[]): WayOut {
   const others = [...commands].flatMap(([name, one]) => (isFinished(one) && !suspects.includes(name) ? name : []))
-  const checks = request.checks.flatMap((check) => [optionOf(check), check.command.map(asTyped).join(' ')])
+  const checks = request.checks.flatMap((check) => [optionOf(check), asOptionValue(check.command)])
   const retries = suspects.length === 0 ? ['--retry-changed'] : suspects.flatMap((name) => ['--retry', name])
   const words = [
     ...request.clusterOptions,
