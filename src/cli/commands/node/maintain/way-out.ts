@@ -49,7 +49,7 @@ export function wayOut(request: MaintainRequest, { commands }: RunRecord, suspec
           'otherwise repeat your command line with --resume',
         ]
       : [
-          `correct the command, and run it again on ${someOf(suspects)} with --resume and --retry`,
+          `continue with --resume ${retries.join(' ')} and a corrected command`,
           ...(others.length === 0
             ? []
             : [`it has also run on ${someOf(others)}: add --retry-changed to correct those too`]),
