@@ -162,7 +162,7 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
       'availability/proof/service-soak',
       "if (soakingPod !== undefined) return 'Trial'",
       "if (soakingPod !== undefined && !facts.lock.proven) return 'Trial'",
-      "only one workload's service check fails under rollout",
+      "only one workload's service check fails under rotate",
     ],
   ]),
 ]
