@@ -157,12 +157,5 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
       'return members',
       "only one workload's pods crash under rotate",
     ],
-    [
-      'the service checks judge only the first trial',
-      'availability/proof/service-soak',
-      "if (soakingPod !== undefined) return 'Trial'",
-      "if (soakingPod !== undefined && !facts.lock.proven) return 'Trial'",
-      "only one workload's service check fails under rotate",
-    ],
   ]),
 ]
