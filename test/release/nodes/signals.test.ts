@@ -18,20 +18,29 @@ import { say } from '../../support/say.ts'
 const SHOP: Service = { name: 'shop', kind: 'Deployment', pods: 3, startSeconds: 1, usesDns: true }
 /** A load balancer calls it on every node that lacks the label for exclusion. */
 const INGRESS: Service = { ...SHOP, name: 'ingress', kind: 'DaemonSet' }
+/** It resolves no names, so a patch that drops DNS does not hurt it. */
+const BLOG: Service = { ...SHOP, name: 'blog', usesDns: false }
+/** By name, its only node would be patched last. */
+const LATE_SHOP: Service = { ...SHOP, startsOn: 'node4' }
 
 const NODES = FIRST_WORKERS.map((name) => `--node ${name}`).join(' ')
 const QUICKLY = '--yes --settle-time 0s --soak 10s'
 const WINDOW = '--window 8s'
 const P99 = `./checks/p99-below 300ms service=shop ${WINDOW}`
+const ERROR_RATE = `./checks/error-rate-below 1% service=shop ${WINDOW}`
 const PROBE = "--next-if './checks/pod-network-works {node} --peer default/shop'"
 const ALL_CHECKS = [
   `--healthy-if '${P99}'`,
-  `--healthy-if './checks/error-rate-below 1% service=shop ${WINDOW}'`,
+  `--healthy-if '${ERROR_RATE}'`,
   '--next-if ./checks/ceph-is-healthy',
   PROBE,
 ].join(' ')
-const JUDGED_BY_ALL = 'Judged by readiness and --healthy-if #1, --healthy-if #2, --next-if #1, --next-if #2.'
+const JUDGED_BY_ALL = 'Judged by readiness and p99-below, error-rate-below, ceph-is-healthy, pod-network-works.'
 const HEALTHY_CEPH = { health: 'HEALTH_OK', lastChecked: '2026-01-01T10:00:00Z' }
+
+/** Returns the command line that an error prints below its fix. */
+const advisedLine = (output: string): string =>
+  /^ {2}fix: .*\n {4}(kobe .*)$/m.exec(output)?.[1] ?? expect.fail(`no command line follows the fix:\n${output}`)
 
 describe.runIf(needs('kubectl', 'cluster', 'prometheus'))('checks on real workers', { timeout: PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
@@ -76,6 +85,43 @@ describe.runIf(needs('kubectl', 'cluster', 'prometheus'))('checks on real worker
     return output
   }
 
+  /**
+   * Runs a patch that hurts only `shop`, and expects it to stop after these nodes, at the cost of one pod that moves
+   * back. Returns the output, and the node on which that pod suffered.
+   */
+  async function hurtShop(services: Deployed, patched: readonly string[]) {
+    expect(services.nodesOf('shop')).toEqual(['node4'])
+    await world.untilPasses(ERROR_RATE)
+    world.usePatch('dropsDns')
+    const run = maintain(`${NODES} --healthy-if '${ERROR_RATE}'`)
+    const arrivals = await services.arrivalsDuring('shop', () => run.ended)
+    const output = await expectEnd(run, 9)
+    say(output)
+    const [suspect = ''] = arrivals
+    expect(world.user.ran()).toEqual(patched)
+    expect(
+      arrivals.map((node) => patched.includes(node)),
+      'one pod meets the patch, and moves back',
+    ).toEqual([true, false])
+    expect(services.nodesOf('shop').filter((node) => patched.includes(node))).toEqual([])
+    expect([await cordons(), services.unsettled()]).toEqual([[`${suspect}: cordon`], []])
+    expect(output).toMatch(/\n\n(Suspect: \w+\. )?A service check failed\./)
+    expect(output).toContain(`Suspect: ${suspect}.`)
+    expect(output).toContain(`why: the service suffered while moved pods ran on ${suspect}, and recovered`)
+    expect(output).not.toContain('No workload went down')
+    expect(advisedLine(output), 'the check reads as it was typed').toContain(`--healthy-if '${ERROR_RATE}'`)
+    await expectEnd(world.shell(ERROR_RATE), 0)
+    return { output, suspect }
+  }
+
+  /** Corrects the patch, runs the line in a shell, and expects the run to finish with a healthy service. */
+  async function recoverWith(line: string, services: Deployed): Promise<void> {
+    world.usePatch('none')
+    say(await expectEnd(world.shell(line), 0, '3 of 3 nodes done.', 'Judged by readiness and error-rate-below.'))
+    await expectEnd(world.shell(ERROR_RATE), 0, 'is 0%')
+    expect([services.unsettled(), await leftoversIn(world.client)]).toEqual([[], []])
+  }
+
   test('without checks, a patch that drops DNS reaches every node, and the result says that it judged by readiness alone', async () => {
     world.usePatch('dropsDns')
     const failures = await failuresDuring([SHOP], async () => {
@@ -118,9 +164,33 @@ describe.runIf(needs('kubectl', 'cluster', 'prometheus'))('checks on real worker
     expect([world.user.ran(), await leftoversIn(world.client)]).toEqual([['node2', ...FIRST_WORKERS], []])
   })
 
+  test('a patch that hurts only a service on the last node costs one node and one pod, and the printed line finishes the run', async () => {
+    const failures = await failuresDuring([BLOG, LATE_SHOP], async (services) => {
+      expect(services.nodesOf('blog')).toEqual(FIRST_WORKERS)
+      const { output } = await hurtShop(services, ['node2'])
+      await recoverWith(advisedLine(output), services)
+    })
+    expect(world.user.ran().toSorted()).toEqual(['node2', ...FIRST_WORKERS])
+    expect(new Set(failures.map((failure) => failure.split(':')[0]))).toEqual(new Set(['shop']))
+  })
+
+  test('a patch that hurts only a service whose trial comes late costs one pod, and the advice corrects every changed node', async () => {
+    // With two untried workloads, node3 goes before the node of shop.
+    const others = ['blog', 'wiki'].map((name) => ({ ...BLOG, name, pods: 2, startsOn: 'node3' }))
+    const failures = await failuresDuring([...others, LATE_SHOP], async (services) => {
+      const { output, suspect } = await hurtShop(services, ['node2', 'node3'])
+      const other = suspect === 'node2' ? 'node3' : 'node2'
+      expect(output).toContain(`1 other node has the same change: ${other}`)
+      const [, option] = new RegExp(`it has also run on ${other}: add (\\S+)`).exec(output) ?? expect.fail(output)
+      await recoverWith(advisedLine(output).replace(' -- ', ` ${option} -- `), services)
+    })
+    expect(world.user.ran().slice(2).toSorted()).toEqual(FIRST_WORKERS)
+    expect(new Set(failures.map((failure) => failure.split(':')[0]))).toEqual(new Set(['shop']))
+  })
+
   test('after kill -9 in the wait for a check, a resume needs the checks again', async () => {
     world.usePatch('none')
-    const waits = 'waiting: the recovery check --next-if #1 fails'
+    const waits = 'waiting: the recovery check ceph-is-healthy fails'
     const warn = `'{"status":{"ceph":{"health":"HEALTH_WARN"}}}'`
     world.user.script('node2', `kubectl -n rook-ceph patch cephcluster rook-ceph --type=merge -p ${warn}`)
     const failures = await failuresDuring([SHOP], async () => {

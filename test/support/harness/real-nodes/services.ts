@@ -26,6 +26,8 @@ export interface Service {
   /** The time until the server listens. With 0 it has no probe, and is Ready as soon as it runs. */
   readonly startSeconds: number
   readonly onOneNode?: boolean
+  /** The node on which all of its first pods start. Their successors may run anywhere. */
+  readonly startsOn?: string
   /** Whether its server resolves a name for each request, and answers 503 if that fails. Its probe does not notice. */
   readonly usesDns?: boolean
   /** Shell commands that run before its server starts. They find the node's /var/lib/machine at /machine. */
@@ -209,18 +211,43 @@ async function callDuring({ client, machines }: BareNodes, services: readonly Se
   return JSON.parse(loop.output().split('\n').at(-1)!) as Calls[]
 }
 
+function manifestOf(services: readonly Service[]): string {
+  const items = [...services.flatMap(render), ...services.filter(({ hasBudget }) => hasBudget).map(renderBudget)]
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
+}
+
+/** Creates the services. Those with `startsOn` get their node through a cordon of the others, which leaves no trace in their pods. */
+async function createServices({ client, cluster, nodes }: BareNodes, services: readonly Service[]): Promise<void> {
+  for (const [home, group] of Map.groupBy(services, ({ startsOn }) => startsOn)) {
+    const create = () => cluster.kubectl(['create', '-f', '-'], { input: manifestOf(group) })
+    if (home === undefined) {
+      await create()
+      continue
+    }
+    const others = nodes
+      .list()
+      .flatMap(({ metadata: { name }, spec }) => (name === home || spec?.unschedulable ? [] : name))
+    await cluster.kubectl(['cordon', ...others])
+    await create()
+    for (const { name, pods } of group)
+      await eventually(`${name} is on ${home}`, 60_000, async () => {
+        const { items } = await client.list(PODS, { namespace: 'default', labelSelector: `app=${name}` })
+        return items.filter(({ spec }) => spec.nodeName === home).length === pods
+      })
+    await cluster.kubectl(['uncordon', ...others])
+  }
+}
+
 export type Deployed = Awaited<ReturnType<typeof deployServices>>
 
 /** Resolves when all pods are Ready. Disposing of the result deletes them. */
 export async function deployServices(bare: BareNodes, services: readonly Service[]) {
-  const items = [...services.flatMap(render), ...services.filter(({ hasBudget }) => hasBudget).map(renderBudget)]
-  const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
   const hasDatabases = services.some(({ kind }) => kind === 'Database')
   if (hasDatabases) {
     await bare.cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify(DATABASE_CRD) })
     await eventually('Databases are served', 60_000, () => bare.client.list(DATABASES))
   }
-  await bare.cluster.kubectl(['create', '-f', '-'], { input })
+  await createServices(bare, services)
   const disposed = new AbortController()
   const pods = createInformer(bare.client, PODS, { namespace: 'default' })
   await pods.start(AbortSignal.any([bare.signal, disposed.signal]))
@@ -244,6 +271,17 @@ export async function deployServices(bare: BareNodes, services: readonly Service
     unsettled,
     /** The nodes that run a Ready pod of the service. */
     nodesOf: (name: string) => [...new Set(readyOf(name).map(({ spec }) => spec?.nodeName))].sort(),
+    /** Returns the node of each pod that the service gets during `work`, in the order of their arrival. */
+    async arrivalsDuring(name: string, work: () => Promise<unknown>): Promise<string[]> {
+      const known = new Set(podsOf(name).map(({ metadata }) => metadata.uid))
+      const arrivals = new Map<string, string>()
+      const stop = pods.on(() => {
+        for (const { metadata, spec } of podsOf(name))
+          if (!known.has(metadata.uid) && spec.nodeName) arrivals.set(metadata.uid, spec.nodeName)
+      })
+      await work().finally(stop)
+      return [...arrivals.values()]
+    },
     /** Reports what each service went through during `work`. A pod that is deleted in another way also counts as evicted. */
     async measure(work: () => Promise<unknown>) {
       const seen = services.map((one) => ({ ...one, evicted: new Set<string>(), fewestReady: one.pods }))
@@ -258,7 +296,7 @@ export async function deployServices(bare: BareNodes, services: readonly Service
     },
     async [Symbol.asyncDispose]() {
       await stopOperator?.()
-      await bare.cluster.kubectl(['delete', '-f', '-'], { input })
+      await bare.cluster.kubectl(['delete', '-f', '-'], { input: manifestOf(services) })
       await eventually('all pods are gone', 180_000, async () =>
         services.every(({ name }) => podsOf(name).length === 0),
       )
