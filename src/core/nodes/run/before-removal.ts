@@ -6,6 +6,7 @@
  * when the termination is sent (`protectData`).
  */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -14,11 +15,13 @@ import { occupiesNode } from '../../drain/filters.ts'
 import { podName, toleratesCordon } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
-import { createdAt } from '../availability/pod-health.ts'
+import { createdAt, isStarting } from '../availability/pod-health.ts'
+import { podState } from '../availability/pod-state.ts'
 import { strandedProblem } from '../availability/recovery.ts'
+import { creationRefusal } from '../availability/refusals/refusals.ts'
 import { lastDaemonsProblem } from '../availability/served-daemons.ts'
-import { waitsForBatch } from '../availability/workload-health.ts'
-import { nodeNameOf, podsOn } from '../availability/workloads.ts'
+import { disturbedWorkloads, waitsForBatch } from '../availability/workload-health.ts'
+import { nodeNameOf, podsOn, workloadRecords } from '../availability/workloads.ts'
 import { isRolledBack } from '../limits/repair.ts'
 import { whyNotEmptied } from '../limits/unreachable.ts'
 import type { ClusterNode } from '../model.ts'
@@ -26,7 +29,7 @@ import { isFailedReplacement } from '../state/ledger.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { batchDeadline, isServing } from '../state/run-facts.ts'
+import { batchDeadline, isServing, momentOf } from '../state/run-facts.ts'
 import type { NextStep } from '../state/step-view.ts'
 import { failStep, truncate } from '../state/step-view.ts'
 import { letsPodsWait } from '../state/surge.ts'
@@ -88,10 +91,28 @@ function keepMachine(facts: RunFacts, problem: Problem): NextStep {
  */
 const MAX_WAIT_BESIDE_PENDING_MS = 300_000
 
+/**
+ * Returns a problem while a workload that had a crashing pod is starting a successor. Its number of Ready pods does not
+ * show that, because the crashing pod lowers it. The wait ends once the successor is Ready, fails, or is two minutes old.
+ */
+function startingProblem(facts: RunFacts): Problem | undefined {
+  const isOnItsWay = (pod: TrimmedPod): boolean =>
+    ['Pending', 'Starting'].includes(podState(facts, pod).kind) &&
+    isStarting(pod, facts.now) &&
+    createdAt(pod) >= momentOf(facts.batch?.startedAt, 0)
+  const starting = disturbedWorkloads(facts).filter(({ workload, mayBlock, unready, uncreated }) => {
+    if (!mayBlock || !workloadRecords(facts.lock).get(workload.uid)?.flapping) return false
+    // Beside an unready pod, a StatefulSet may never create the missing one.
+    return unready.length === 0 ? uncreated > 0 && !creationRefusal(facts, workload) : unready.some(isOnItsWay)
+  })
+  const message = `a new pod of ${someOf(starting.map(({ workload }) => workload.name))} is still starting`
+  return starting.length === 0 ? undefined : { reason: NodeReason.PodsNotReady, message }
+}
+
 /** Returns a step that keeps the machine until the evicted pods are Ready elsewhere, except those that wait for its replacement. */
 function awaitRecovery(facts: RunFacts): NextStep | undefined {
   const waiting = displacedPods(facts).filter((pod) => schedulingFailureOf(pod) && waitsForBatch(facts, pod))
-  const problem = strandedProblem(facts, waiting)
+  const problem = strandedProblem(facts, waiting) ?? startingProblem(facts)
   if (problem === undefined) return undefined
   const isOverdue = waiting.some((pod) => facts.now >= createdAt(pod) + MAX_WAIT_BESIDE_PENDING_MS)
   const advice = `if it depends on ${someOf(waiting.map(podName))}, which must wait for the new node, annotate it with ${Annotation.waitForReady}=false`
