@@ -38,7 +38,10 @@ function nodesOfOtherMembers(facts: RunFacts): string[] {
  * those that are testing the change, and those that run other members of a moved database.
  */
 export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
-  const lastBatch = lastBatchOf(returnedNodes(facts))
+  const returned = returnedNodes(facts)
+  // The replacements of a running batch join before its drain, and must not take the place of the previous batch's.
+  const earlier = returned.filter(({ claimedAt }) => claimedAt < (facts.batch?.startedAt ?? ''))
+  const lastBatch = [...lastBatchOf(returned), ...lastBatchOf(earlier)]
   const names = [...lastBatch.map(({ name }) => name), ...nodesOfProof(facts), ...nodesOfOtherMembers(facts)]
   return [...new Set(names)].filter((name) => !facts.entries.has(name) && facts.byName.get(name)?.node?.ready)
 })
