@@ -165,6 +165,8 @@ export class Departures {
       const { name, isPinned, later } = this.#appOf(pod) ?? {}
       return (isPinned === true || later === 'grow') && message.includes(`default/${name}`)
     }
+    if (message.includes('untolerated taint') && scenario.ingredients.some(({ closesNodes }) => closesNodes))
+      return true
     if (message.includes(VOLUME) && chosen.some((node) => holdsOnlyCopy(api, node))) return true
     return !letsPodsWait(course.fate) && chosen.flatMap((node) => this.#podsOn(node)).some(hasNoPlace)
   }

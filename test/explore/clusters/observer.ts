@@ -109,6 +109,7 @@ export class Observer {
 
   #mayStopByFault = (): boolean => this.badChange.hasStruck || this.faults.some(({ mayStop }) => mayStop)
   #appOf = ({ metadata }: Stored): App | undefined => this.#apps.find(({ name }) => name === metadata.labels?.app)
+  #isTenant = (pod: Stored): boolean => this.#appOf(pod) !== undefined && !isDaemon(pod)
   #podsOf = (app: App): Stored[] => podsOfApp(this.#api, app.name)
   #ready = (app: App): number => this.#podsOf(app).filter(isReady).length
 
@@ -238,7 +239,10 @@ export class Observer {
     if (why && !isBusy) this.#report('Harm', `${node} is cordoned although ${why}`)
     if (isBusy || pods.some((pod) => !isReady(pod) && this.#short().includes(this.#appOf(pod)!))) return
     for (const { name } of this.#short()) this.#report('Harm', `${name}: ${node} is cordoned while it is short`)
-    if (this.#failedHooks.has(node)) return
+    // The hook of a replaced node runs on its replacement, which may be given up if it has never taken a pod.
+    const isFailedReplacement =
+      isReplaced(this.course.fate) && this.course.targets.has(node) && !pods.some(this.#isTenant)
+    if (this.#failedHooks.has(node) || isFailedReplacement) return
     for (const other of this.#failedHooks)
       this.#report('Harm', `hook: ${node} is cordoned while the hook of ${other} is owed`)
   }
@@ -290,7 +294,8 @@ export class Observer {
     if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
     if (this.#isHeldByDaemon(frozen || message) || this.#hasLostReplacement(frozen) || this.#mayStopByFault()) return
     // A dead node may boot and still not return.
-    const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isReady)
+    const isSound = (node: Stored): boolean => isReady(node) && !holdsOnlyCopy(this.#api, node.metadata.name)
+    const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isSound)
     if (free.length > 0 || (hasNoCause && phase !== 'Succeeded'))
       this.#report('Needless stop', `${phase} with [${free.join(', ')}] undone: ${message}`)
   }
