@@ -103,7 +103,7 @@ describe.runIf(needs('kubectl', 'cluster', 'prometheus'))('checks on real worker
       arrivals.map((node) => patched.includes(node)),
       'one pod meets the patch, and moves back',
     ).toEqual([true, false])
-    expect(services.nodesOf('shop').filter((node) => patched.includes(node))).toEqual([])
+    expect(services.nodesOf('shop').filter((node = '') => patched.includes(node))).toEqual([])
     expect([await cordons(), services.unsettled()]).toEqual([[`${suspect}: cordon`], []])
     expect(output).toMatch(/\n\n(Suspect: \w+\. )?A service check failed\./)
     expect(output).toContain(`Suspect: ${suspect}.`)
