@@ -15,7 +15,8 @@ import type { Clock } from '../../kube/clock.ts'
 import { listInPages } from '../../kube/list-in-pages.ts'
 import { groupMembers } from './members.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
-import { createPodTrimmer, trimNode } from './trim.ts'
+import { trimNode } from './trim.ts'
+import { createPodTrimmer } from './trim-pod.ts'
 
 /**
  * Lists a cluster's objects and reports what would block a rolling restart of the given node groups.

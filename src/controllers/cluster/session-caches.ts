@@ -20,7 +20,8 @@ import type { CacheSize, Reduction } from './cache-size.ts'
 import type { FollowedClient } from './followed-client.ts'
 import type { SchedulingOptions, SchedulingReader } from './read-scheduling.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
-import { createPodTrimmer, isReadByProviders, trimNode } from './trim.ts'
+import { trimNode } from './trim.ts'
+import { createPodTrimmer, isReadByProviders } from './trim-pod.ts'
 
 /** Index of pods by the name of their node. */
 export const BY_NODE = 'node'

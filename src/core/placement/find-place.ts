@@ -7,6 +7,7 @@ import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY, shortageOf } from './filters.ts'
 import { INLINE_DISKS, type Judgement } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
+import { isExtended, requestsOf } from './requests.ts'
 import type { Shortlist } from './shortlist.ts'
 import type { Host, NodeCheck, Snapshot } from './snapshot.ts'
 import { volumesOf } from './volume-filters.ts'
@@ -107,7 +108,17 @@ export function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefi
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
   if (snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot))
     return 'its place depends on a namespace selector, and namespaces could not be listed'
-  return undefined
+  return usesDeviceClass(pod, snapshot) ? 'it gets an extended resource from dynamic resource allocation' : undefined
+}
+
+/** Returns true if a DeviceClass satisfies one of the pod's ordinary requests. Nodes need not list such a resource. */
+function usesDeviceClass(pod: TrimmedPod, snapshot: Snapshot): boolean {
+  if (pod.status?.extendedResourceClaimStatus !== undefined) return true
+  const extended = [...requestsOf(pod)].filter(([resource, amount]) => amount > 0 && isExtended(resource))
+  // `hosts` also has the pod's own node after a prediction has removed it.
+  const own = extended[0] && snapshot.hosts.find(({ node }) => node.metadata.name === pod.spec?.nodeName)
+  const listed = own?.node.status?.allocatable
+  return listed !== undefined && extended.some(([resource]) => !(resource in listed))
 }
 
 /** Returns why the real scheduler may reject a node that the filters accept for this pod. Their rejections can still be trusted. */

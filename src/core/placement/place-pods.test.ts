@@ -46,6 +46,27 @@ describe('the pods of a batch', () => {
     expect(placed({ nodes: [n1, n2, n3], pods }, { leaving: ['n1', 'n2'] })).toEqual(['a Fits n3', 'b DoesNotFit'])
   })
 
+  test('leave a pod that is being resized in place the larger of its two requests', () => {
+    const shrinking = pod('b', 'n2', { cpu: '1' })
+    const name = shrinking.spec?.containers?.[0]?.name
+    const containerStatuses = [{ name, resources: { requests: { cpu: '4' } } }]
+    const moving = pod('a', 'n1', { cpu: '3' })
+    expect(placed({ pods: [moving, shrinking] })).toEqual(['a Fits n2'])
+    const resized = { ...shrinking, status: { ...shrinking.status, containerStatuses } } as TrimmedPod
+    expect(placed({ pods: [moving, resized] })).toEqual(['a DoesNotFit'])
+  })
+
+  test('have an unknown place if a DeviceClass provides their extended resource', () => {
+    const plain = pod('a', 'n1')
+    const containers = [{ resources: { requests: { 'example.com/gpu': '1' } } }]
+    const pods = [{ ...plain, spec: { ...plain.spec, containers } }]
+    const withPlugin = { ...n1, status: { ...n1.status, allocatable: { cpu: '4', 'example.com/gpu': '1' } } }
+    expect(placed({ pods })).toEqual(['a Unknown'])
+    expect(placed({ nodes: [withPlugin, n2], pods })).toEqual(['a DoesNotFit'])
+    const claiming = pods.map((one) => ({ ...one, status: { ...one.status, extendedResourceClaimStatus: {} } }))
+    expect(placed({ nodes: [withPlugin, n2], pods: claiming as TrimmedPod[] })).toEqual(['a Unknown'])
+  })
+
   test('leave the only suitable node to the pod that needs it', () => {
     const nodes = [n1, n2, node('n3', { labels: { disk: 'ssd' } })]
     const pods = [pod('any', 'n1', { cpu: '4' }), pod('picky', 'n1', { cpu: '1', nodeSelector: { disk: 'ssd' } })]

@@ -1,7 +1,12 @@
 /** Computes what a pod takes from its node: resources and host ports. */
 
 import type { Quantities } from '../../api/builtin/common.ts'
-import type { ContainerPort, TrimmedContainer, TrimmedPod } from '../../api/builtin/pod.ts'
+import {
+  type ContainerPort,
+  containerStatusesOf,
+  type TrimmedContainer,
+  type TrimmedPod,
+} from '../../api/builtin/pod.ts'
 import { quantityOf } from '../../api/quantity.ts'
 
 /** Amounts by resource name, as whole numbers: CPU in millicores, and everything else in its own unit. */
@@ -39,6 +44,31 @@ export function requestsOf({ spec = {} }: TrimmedPod, side: 'requests' | 'limits
   addQuantities(total, spec.resources?.[side])
   return addQuantities(total, spec.overhead).set('pods', 1)
 }
+
+/**
+ * Returns what a running pod takes from its node. While it is resized in place, its status may still have more than its
+ * spec asks for, and the scheduler counts the larger amount.
+ */
+export function allocationOf(pod: TrimmedPod): Amounts {
+  const statuses = containerStatusesOf(pod).filter((one) => one.resources ?? one.allocatedResources)
+  if (statuses.length === 0) return requestsOf(pod)
+  const atMost = (container: TrimmedContainer): TrimmedContainer => {
+    const { resources, allocatedResources } = statuses.find(({ name }) => name === container.name) ?? {}
+    const all = [container.resources?.requests, resources?.requests, allocatedResources]
+    const ascending = all
+      .flatMap((one) => Object.entries(one ?? {}))
+      .sort((a, b) => quantityOf(a[1]) - quantityOf(b[1]))
+    return { ...container, resources: { requests: Object.fromEntries(ascending) } }
+  }
+  const { containers = [], initContainers = [], ...spec } = pod.spec ?? {}
+  return requestsOf({
+    ...pod,
+    spec: { ...spec, containers: containers.map(atMost), initContainers: initContainers.map(atMost) },
+  })
+}
+
+/** Returns true for a resource that a device plugin or a DeviceClass provides, such as `nvidia.com/gpu`. */
+export const isExtended = (resource: string): boolean => resource.includes('/')
 
 export function hostPortsOf({ spec = {} }: TrimmedPod): Partial<ContainerPort>[] {
   const running = [...(spec.initContainers?.filter(isSidecar) ?? []), ...(spec.containers ?? [])]

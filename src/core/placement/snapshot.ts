@@ -7,7 +7,7 @@ import type { KubeObject } from '../../api/resource.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { PodIndex } from './pod-index.ts'
-import { type Amounts, addQuantities, requestsOf } from './requests.ts'
+import { type Amounts, addQuantities, allocationOf } from './requests.ts'
 import { untolerated } from './taints.ts'
 
 /** A node with its pods. Only the code in this file changes it. */
@@ -38,7 +38,7 @@ export type SnapshotFacts = Pick<SchedulingFacts, 'nodes' | 'pods' | 'volumes' |
 type DomainOf = (node: PlacementNode) => string | undefined
 
 export function requestsOfResident(resident: Resident): Amounts {
-  resident.requests ??= requestsOf(resident.pod)
+  resident.requests ??= allocationOf(resident.pod)
   return resident.requests
 }
 
@@ -53,7 +53,7 @@ function subtract(free: Amounts, requests: Amounts): void {
 export function freeOn(host: Host): Amounts {
   if (host.free !== undefined) return host.free
   host.free = addQuantities(new Map(), { pods: '110', ...host.node.status?.allocatable })
-  for (const { pod, requests } of host.residents) subtract(host.free, requests ?? requestsOf(pod))
+  for (const { pod, requests } of host.residents) subtract(host.free, requests ?? allocationOf(pod))
   return host.free
 }
 

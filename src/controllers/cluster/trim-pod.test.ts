@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { type PodInput, placementPod, requiring } from '../../../test/support/fixtures/placement.ts'
 import { isProtected } from '../../core/drain/do-not-disrupt.ts'
 import { schedulingFailureOf } from '../../core/placement/pending-pods.ts'
-import { createPodTrimmer } from './trim.ts'
+import { createPodTrimmer } from './trim-pod.ts'
 
 const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: requiring('zone', 'a') } }
 
@@ -50,4 +50,14 @@ test.each([
   const metadata = { name: 'a', uid: 'a', annotations: { 'karpenter.sh/do-not-disrupt': value } }
   const cached = createPodTrimmer()({ metadata, spec: { nodeName: 'n1' }, status: { startTime } })
   expect(isProtected(cached, Date.parse(startTime) + minutes * 60_000)).toBe(expected)
+})
+
+test('only a pod that is being resized keeps the requests in its status', () => {
+  const containers = [{ name: 'main', resources: { requests: { cpu: '1' } } }]
+  const statusOf = (cpu: string) => ({ containerStatuses: [{ name: 'main', resources: { requests: { cpu } } }] })
+  const trimmed = (cpu: string) =>
+    createPodTrimmer()({ ...placementPod('a', 'n1'), spec: { nodeName: 'n1', containers }, status: statusOf(cpu) })
+      .status
+  expect(trimmed('4')).toEqual(statusOf('4'))
+  expect(trimmed('1')).toEqual({ containerStatuses: [{}] })
 })

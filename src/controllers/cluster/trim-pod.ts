@@ -1,0 +1,190 @@
+/** Reduces a pod to the fields that Kobe reads, before it is cached. Most of a pod is of no interest to a drain. */
+
+import { LRUCache } from 'lru-cache'
+import { containerStatusesOf, isFinished, type TrimmedContainer, type TrimmedPod } from '../../api/builtin/pod.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { controllerOf } from '../../api/resource.ts'
+import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import { DISRUPTION_ANNOTATIONS, saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
+import { DAEMON_EVICTION_ANNOTATIONS } from '../../core/nodes/run/stop-daemons.ts'
+import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
+import { INLINE_DISKS } from '../../core/placement/model.ts'
+import { hardSpreadOf } from '../../core/placement/topology-spread.ts'
+import { each, type Fields, type Share, select } from './select-fields.ts'
+
+const REQUIRED = { requiredDuringSchedulingIgnoredDuringExecution: true } as const
+const CONTAINER = {
+  ...each(['name', 'restartPolicy', 'securityContext']),
+  resources: each(['requests', 'limits']),
+  ports: { hostPort: true, hostIP: true, protocol: true },
+} as const
+const VOLUME_SOURCES: Fields = {
+  emptyDir: { medium: true },
+  ...each(['ephemeral', 'hostPath', 'nfs', ...INLINE_DISKS], {}),
+  persistentVolumeClaim: true,
+}
+const EXIT = { terminated: { exitCode: true } } as const
+const CONTAINER_STATUS = { ready: true, state: { waiting: { reason: true }, ...EXIT }, lastState: EXIT } as const
+
+const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
+  metadata: {
+    name: true,
+    namespace: true,
+    uid: true,
+    resourceVersion: true,
+    creationTimestamp: true,
+    deletionTimestamp: true,
+    labels: true,
+    annotations: each([
+      'kubernetes.io/config.mirror',
+      Annotation.waitForReady,
+      ...DISRUPTION_ANNOTATIONS,
+      ...DAEMON_EVICTION_ANNOTATIONS,
+    ]),
+    ownerReferences: true,
+  },
+  spec: {
+    nodeName: true,
+    restartPolicy: true,
+    priorityClassName: true,
+    terminationGracePeriodSeconds: true,
+    nodeSelector: true,
+    tolerations: true,
+    volumes: { name: true, ...VOLUME_SOURCES },
+    containers: CONTAINER,
+    initContainers: CONTAINER,
+    resources: each(['requests', 'limits']),
+    overhead: true,
+    affinity: each(['nodeAffinity', 'podAffinity', 'podAntiAffinity'], REQUIRED),
+    topologySpreadConstraints: true,
+    schedulerName: true,
+    schedulingGates: true,
+    priority: true,
+    preemptionPolicy: true,
+    resourceClaims: {},
+    // These fields are needed to evaluate ResourceQuotas and Pod Security admission.
+    ...each(['serviceAccountName', 'activeDeadlineSeconds', 'securityContext', 'os']),
+    ...each(['hostNetwork', 'hostPID', 'hostIPC', 'hostUsers']),
+  },
+  status: {
+    phase: true,
+    conditions: each(['type', 'status', 'reason']),
+    containerStatuses: CONTAINER_STATUS,
+    initContainerStatuses: CONTAINER_STATUS,
+    extendedResourceClaimStatus: {},
+  },
+}
+
+/** The fields kept of an unscheduled pod. They include the condition messages, which say why it cannot be scheduled. */
+const PENDING_POD_FIELDS: typeof POD_FIELDS = {
+  ...POD_FIELDS,
+  status: { phase: true, nominatedNodeName: true, conditions: each(['type', 'status', 'reason', 'message']) },
+}
+
+/**
+ * The status fields kept of DaemonSet pods and of pods with a restarted container. Other pods drop the container start
+ * times, which differ in each pod and so keep pods from sharing one status object.
+ */
+const RESTARTED_STATUS_FIELDS: Fields = {
+  ...POD_FIELDS.status,
+  containerStatuses: {
+    ...CONTAINER_STATUS,
+    state: { ...CONTAINER_STATUS.state, running: true },
+    lastState: { terminated: each(['exitCode', 'startedAt']) },
+    restartCount: true,
+  },
+}
+
+/** The condition fields kept of a pod that is not Ready. They include the time at which it stopped being Ready. */
+const UNREADY_CONDITIONS: Fields = { conditions: each(['type', 'status', 'reason', 'lastTransitionTime']) }
+
+const MAX_SHARED = 20_000
+
+/**
+ * Returns a function that deduplicates equal values. Replicas have equal labels, owners, tolerations and requests, and
+ * can safely share one copy because cached objects are frozen.
+ */
+function createSharing(): Share {
+  const shared = new LRUCache<string, object>({ max: MAX_SHARED })
+  return (value) => {
+    if (typeof value !== 'object' || value === null) return value
+    const key = JSON.stringify(value)
+    if (shared.has(key)) return shared.get(key)
+    shared.set(key, value)
+    return value
+  }
+}
+
+/** Reports whether a pod is Kobe's own or part of the control plane. Providers read these pods from the cache, so they are not trimmed. */
+export const isReadByProviders = ({ metadata: { labels = {} } }: TrimmedPod): boolean =>
+  labels[Label.managedBy] === OPERATOR_NAME || labels['tier'] === 'control-plane'
+
+export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
+  const share = createSharing()
+  return (pod) => {
+    if (isReadByProviders(pod)) return pod
+    const fields = pod.spec?.nodeName ? POD_FIELDS : PENDING_POD_FIELDS
+    return {
+      metadata: select(pod.metadata, fields.metadata, share),
+      spec: select(withoutRoutine(pod), fields.spec, share),
+      status: share(
+        select(
+          pod.status,
+          saysDoNotDisrupt(pod.metadata.annotations)
+            ? { ...statusFieldsOf(pod), startTime: true }
+            : statusFieldsOf(pod),
+        ),
+      ),
+    } as TrimmedPod
+  }
+}
+
+function statusFieldsOf(pod: TrimmedPod): Fields {
+  if (!pod.spec?.nodeName) return PENDING_POD_FIELDS.status
+  const hasRestarted = pod.status?.containerStatuses?.some(({ lastState }) => lastState?.terminated)
+  const usual = hasRestarted || controllerOf(pod)?.kind === 'DaemonSet' ? RESTARTED_STATUS_FIELDS : POD_FIELDS.status
+  const fields = isBeingResized(pod) ? withAllocation(usual) : usual
+  return isFinished(pod) || hasReadyCondition(pod) ? fields : { ...fields, ...UNREADY_CONDITIONS }
+}
+
+/** Reports whether the status of a container has other requests than its spec. For other pods, it would only repeat the spec. */
+function isBeingResized(pod: TrimmedPod): boolean {
+  const { containers = [], initContainers = [] } = pod.spec ?? {}
+  return containerStatusesOf(pod).some(({ name, resources, allocatedResources }) => {
+    const isNamed = (container: TrimmedContainer): boolean => container.name === name
+    const wanted = (containers.find(isNamed) ?? initContainers.find(isNamed))?.resources?.requests
+    return [resources?.requests, allocatedResources].some(
+      (actual) =>
+        actual !== undefined && (actual['cpu'] !== wanted?.['cpu'] || actual['memory'] !== wanted?.['memory']),
+    )
+  })
+}
+
+const ALLOCATION: Fields = { name: true, resources: { requests: true }, allocatedResources: true }
+
+const withAllocation = (fields: Fields): Fields => ({
+  ...fields,
+  containerStatuses: { ...(fields['containerStatuses'] as Fields), ...ALLOCATION },
+  initContainerStatuses: { ...CONTAINER_STATUS, ...ALLOCATION },
+})
+
+/**
+ * Returns a pod's spec without the default values and the parts that Kobe never reads, such as token volumes. This
+ * saves memory, because strings and values that differ in each pod cannot be shared among pods.
+ */
+function withoutRoutine(pod: TrimmedPod): object {
+  const { volumes, schedulerName, preemptionPolicy, affinity, nodeName, restartPolicy, serviceAccountName } =
+    pod.spec ?? {}
+  const isBoundDaemon = nodeName !== undefined && controllerOf(pod)?.kind === 'DaemonSet'
+  const spread = hardSpreadOf(pod)
+  return {
+    ...pod.spec,
+    volumes: volumes?.filter((volume) => Object.keys(volume).some((source) => source in VOLUME_SOURCES)),
+    restartPolicy: restartPolicy === 'Always' ? undefined : restartPolicy,
+    serviceAccountName: serviceAccountName === 'default' ? undefined : serviceAccountName,
+    schedulerName: schedulerName === DEFAULT_SCHEDULER ? undefined : schedulerName,
+    preemptionPolicy: preemptionPolicy === 'Never' ? preemptionPolicy : undefined,
+    affinity: isBoundDaemon ? { ...affinity, nodeAffinity: undefined } : affinity,
+    topologySpreadConstraints: spread.length === 0 ? undefined : spread,
+  }
+}
