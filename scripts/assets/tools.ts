@@ -19,6 +19,7 @@ import { hasDebianPackages, unpackPackages } from './debian.ts'
 import { ctPath, ensureTool, helm3Path, traefikPath } from './install-tools.ts'
 import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
 import { ensureK3sImage } from './k3s-image.ts'
+import { ensureKarpenter, karpenterFiles } from './karpenter.ts'
 import { buildKobectl, kobectlPath } from './kobectl.ts'
 import { ensureKubeadm, etcdutlDir, kubeadmImages } from './kubeadm.ts'
 import { ensureKubectl } from './kubectl.ts'
@@ -167,6 +168,12 @@ export const TOOLS = {
   'cluster-api': {
     whyMissing: () => whyNoNetworkNamespace() ?? unless(clusterApiDir(), '`npm run e2e -- capi` builds it'),
     fetch: () => whyNoNetworkNamespace() ?? ensureClusterApi(),
+  },
+  /** Karpenter, and kwok as its kubelets. The test commands run such a file in a network namespace. */
+  karpenter: {
+    whyMissing: () =>
+      whyNoNetworkNamespace() ?? unless(karpenterFiles(), '`npm run test:release -- autoscalers` builds it'),
+    fetch: () => whyNoNetworkNamespace() ?? ensureKarpenter(),
   },
   /** Images of Velero, its plugin and MinIO. */
   velero: { whyMissing: () => unless(veleroArchives(), '`npm run e2e -- velero` builds it'), fetch: ensureVelero },

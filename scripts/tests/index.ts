@@ -24,6 +24,7 @@ import { filesOf, QUICK_TIERS, ROOT, TIER_NAMES, type TierName } from './tiers.t
 import { addTimes, MEASURED, noTimes, RECORD, readTimes } from './times.ts'
 
 const LOW_PRIORITY = ['nice', '-n', '5']
+const TOOLS_IN_OWN_NETWORK: readonly ToolName[] = ['cluster-api', 'karpenter', 'own-network']
 
 const missingTools: ToolReasons = {}
 const times = noTimes()
@@ -53,7 +54,7 @@ function reportersFor(tiers: readonly TierName[], hasNames: boolean): string[] {
   return isQuick ? ['minimal', join(import.meta.dirname, 'progress-reporter.ts')] : ['default']
 }
 
-/** Files that share a cluster get a run of their own. So do those that need Cluster API, in a network namespace. */
+/** Files that share a cluster get a run of their own. So do those that need a network namespace with only loopback. */
 async function runFiles(
   tiers: readonly TierName[],
   files: readonly string[],
@@ -65,7 +66,7 @@ async function runFiles(
   if (update) args.push('--update=all')
   const equipped = files.filter((file) => toolsOf(file).every((tool) => missingTools[tool] === undefined))
   const sharing = equipped.filter(sharesCluster)
-  const apart = equipped.filter((file) => toolsOf(file).some((tool) => ['cluster-api', 'own-network'].includes(tool)))
+  const apart = equipped.filter((file) => toolsOf(file).some((tool) => TOOLS_IN_OWN_NETWORK.includes(tool)))
   const others = files.filter((file) => !sharing.includes(file) && !apart.includes(file))
   const total = tiers.flatMap(filesOf).length
   const run = async (some: readonly string[], prefix: readonly string[] = []): Promise<Result[]> =>
