@@ -132,6 +132,8 @@ rbac:
   reboot: false
   # Also let it patch Deployments, to start the new pod of one that has opted in before the old pod goes.
   startFirst: false
+  # Also let it create placeholder Jobs in kube-system, for a ManagedCluster with drain.makeRoom.
+  makeRoom: false
   clusterApi:
     # Let Kobe create and delete Cluster API clusters in its namespace, for pools of type capi.
     pools: false

@@ -26,6 +26,7 @@ const CONDITIONS: Readonly<Record<string, string>> = {
   'nodes.yaml': '.Values.rbac.nodes',
   'reboot.yaml': '.Values.rbac.reboot',
   'start-first.yaml': '.Values.rbac.startFirst',
+  'make-room.yaml': '.Values.rbac.makeRoom',
 }
 
 /** Placeholders are plain YAML strings until the object is serialized. */

@@ -79,7 +79,7 @@ const REPAIR_PODS = 'find out with `kubectl describe pod` why those pods do not 
  * `NodeSuspect` is short because the command adds its own advice to the same error.
  */
 const RETIREMENT_REMEDIES: Readonly<Record<string, string | undefined>> = {
-  NoRoom: 'add a node or relax the constraints of the pods; if an autoscaler adds nodes, use --allow-no-room',
+  NoRoom: 'add a node or relax the constraints of the pods; if an autoscaler adds nodes, use --make-room',
   NodeSuspect: 'find out why pods do not work on the suspect node',
   NodeTimeout: 'remove what the node waits for, or raise --node-timeout',
   NoReplacement: 'find out why the scaling group adds no working node, or raise --node-timeout',
@@ -101,7 +101,16 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
   },
   Frozen: 'wait until the freeze is no longer needed',
   DrainFailed: 'remove what keeps the pods on the node',
-  NoRoom: 'add a node, relax the constraints of the pods, or accept the outage with --allow-no-room',
+  NoRoom: {
+    operator:
+      'add a node, relax the constraints of the pods, or accept the outage with --allow-no-room; if an autoscaler adds nodes, set spec.drain.makeRoom in the ManagedCluster',
+    maintain:
+      'add a node, relax the constraints of the pods, or accept the outage with --allow-no-room; if an autoscaler adds nodes, use --make-room',
+  },
+  RoomPending: {
+    operator: 'find out why the placeholders get no node, or raise spec.nodeTimeout',
+    maintain: 'find out why the placeholders get no node, or raise --node-timeout',
+  },
   PodsPending: REPAIR_PODS,
   PodsFailing: REPAIR_PODS,
   PodsNotReady: REPAIR_PODS,

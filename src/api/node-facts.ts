@@ -27,4 +27,6 @@ interface WithConditions {
 export const hasReadyCondition = (object: WithConditions | undefined): boolean =>
   object?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
 
-export const zoneOf = ({ metadata }: Node): string | undefined => metadata.labels?.['topology.kubernetes.io/zone']
+export const ZONE_LABEL = 'topology.kubernetes.io/zone'
+
+export const zoneOf = ({ metadata }: Node): string | undefined => metadata.labels?.[ZONE_LABEL]

@@ -10,10 +10,10 @@ import { createIfMissing } from './get-if-present.ts'
  * Creates a Job, after creating its pod in a dry run. Pod Security and most policy engines accept a Job and only deny
  * its pods later, so the dry run reveals their reason at once.
  */
-export async function createJob(client: KubeClient, job: Draft<Job>): Promise<void> {
+export async function createJob(client: KubeClient, job: Draft<Job>, { dryRun = false } = {}): Promise<void> {
   const { metadata, spec = { containers: [] } } = job.spec?.template ?? {}
   await client.create(PODS, { metadata: { ...job.metadata, ...metadata }, spec }, { dryRun: true })
-  await createIfMissing(client, JOBS, job)
+  await (dryRun ? client.create(JOBS, job, { dryRun }) : createIfMissing(client, JOBS, job))
 }
 
 export const deleteJob = (client: KubeClient, { metadata }: { metadata: ObjectRef & { uid: string } }): Promise<void> =>

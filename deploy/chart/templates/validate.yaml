@@ -30,6 +30,9 @@
 {{- if and .rbac.startFirst (not .rbac.nodes) }}
   {{- fail "rbac.startFirst needs rbac.nodes=true" }}
 {{- end }}
+{{- if and .rbac.makeRoom (not .rbac.nodes) }}
+  {{- fail "rbac.makeRoom needs rbac.nodes=true" }}
+{{- end }}
 {{- if and (.rbac.clusterApi).namespaces (not (.rbac.clusterApi).pools) }}
   {{- fail "rbac.clusterApi.namespaces needs rbac.clusterApi.pools=true" }}
 {{- end }}

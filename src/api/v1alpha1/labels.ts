@@ -56,6 +56,10 @@ export const Label = {
    * the PreferNoSchedule taint on the nodes that have yet to be replaced.
    */
   rotation: `${GROUP}/rotation`,
+  /** The UID of the pod for which a placeholder holds room, on its Job and its pod. */
+  placeholderFor: `${GROUP}/placeholder-for`,
+  /** The UID of that pod's controller, on a placeholder. Placeholders use it to keep apart as their pods must. */
+  placeholderGroup: `${GROUP}/placeholder-group`,
   /** The standard Kubernetes label that takes a Node out of the load balancers of Services. */
   excludeFromLoadBalancers: 'node.kubernetes.io/exclude-from-external-load-balancers',
 } as const

@@ -20,6 +20,7 @@ import { AwsSettingsSchema } from './aws-settings.ts'
 import { StoredCloudStackSchema } from './cloudstack-settings.ts'
 import { ClusterApiSettingsSchema, SAME_CLUSTER_RULE } from './cluster-api-settings.ts'
 import { HealthChecksSchema } from './health-check.ts'
+import { MakeRoomSchema } from './make-room.ts'
 import { ManagedClusterStatusSchema } from './managed-cluster-status.ts'
 import { NodeGroupsSchema, RepairSchema } from './node-group.ts'
 import { HooksSchema } from './node-jobs.ts'
@@ -144,6 +145,7 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
       },
     ),
   ),
+  makeRoom: optional(MakeRoomSchema),
   loadBalancerDelay: optional(
     text(
       `Minimum time between cordoning a node and taking it down, so that load balancers can stop sending it traffic. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,

@@ -121,6 +121,8 @@ export const NodeReason = {
   NodeWriteRefused: 'NodeWriteRefused',
   /** A pod that would be evicted fits on no node. */
   NoRoom: 'NoRoom',
+  /** Kobe has asked an autoscaler for room with placeholders, and some of them have no node yet or were refused. */
+  RoomPending: 'RoomPending',
   /** The replacements of evicted pods have not been scheduled yet. */
   PodsPending: 'PodsPending',
   /** The replacements of evicted pods crash, or cannot start, on their new nodes. */

@@ -107,6 +107,7 @@ export interface OptionValues {
   readonly loadBalancerDelay?: string
   readonly local?: boolean
   readonly logLevel?: string
+  readonly makeRoom?: boolean
   readonly maxFailed?: string
   readonly maxSurge?: string
   readonly maxUnavailable?: string
@@ -150,6 +151,9 @@ export interface OptionValues {
   readonly resume?: boolean
   readonly retry?: readonly string[]
   readonly retryChanged?: boolean
+  readonly roomImage?: string
+  readonly roomNamespace?: string
+  readonly roomWindow?: string
   readonly rootDisk?: string
   readonly settings?: string
   readonly settleEveryNode?: boolean

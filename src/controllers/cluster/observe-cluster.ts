@@ -249,7 +249,8 @@ async function readScheduling(
   // would be lost. A restart loses no data, so it uses the cache.
   const fresh = freshVolumes ?? (freshControlPlane === true && lock !== undefined && !keepsMachines)
   const ownerKinds = [...(lock?.workloads ?? []), ...(cluster.status?.damage ?? [])].flatMap(({ owner }) => owner ?? [])
-  return { ...(await session.scheduling({ fresh, isHeld: lock !== undefined, ownerKinds })), nodes }
+  const usesPlaceholders = cluster.spec.drain.makeRoom !== undefined
+  return { ...(await session.scheduling({ fresh, isHeld: lock !== undefined, ownerKinds })), nodes, usesPlaceholders }
 }
 
 async function readEtcd(

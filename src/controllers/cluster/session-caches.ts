@@ -5,6 +5,7 @@ import { NODES, type Node } from '../../api/builtin/node.ts'
 import { PODS, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { Label } from '../../api/v1alpha1/labels.ts'
 import { budgetState } from '../../core/drain/budgets.ts'
 import { controllerKey, podsByController } from '../../core/drain/pod.ts'
 import { isEndpoint } from '../../core/nodes/availability/workloads.ts'
@@ -199,6 +200,7 @@ function subscribe(
  * and records when a Service loses a Ready pod.
  */
 function isAwaited({ type, object, old = object }: Change<TrimmedPod>): boolean {
+  if (type === 'DELETED' && object.metadata.labels?.[Label.placeholderFor] !== undefined) return true
   if (!old.spec?.nodeName || isEndpoint(object) !== isEndpoint(old)) return true
   return isEndpoint(old) && (type === 'DELETED' || !sameStatus(object.metadata.labels, old.metadata.labels))
 }

@@ -29,6 +29,7 @@ import { recordNodeEvents } from './node-events.ts'
 import { NodeLeases } from './node-leases.ts'
 import { NodeRefusals } from './node-refusals.ts'
 import { type OperationView, observeOperation, type RunMemory } from './observe.ts'
+import { Placeholders } from './placeholders.ts'
 import { PodWatch } from './pod-watch.ts'
 import { createPreviews } from './preview.ts'
 
@@ -100,6 +101,7 @@ export function createOperationController(deps: ControllerDeps, statusIntervalMs
 const createMemory = (deps: ControllerDeps, refusals = new NodeRefusals(deps)): RunMemory => ({
   drains: new Drains(deps),
   hookJobs: new HookJobs(deps.clock),
+  placeholders: new Placeholders(deps.clock),
   pods: new PodWatch(deps.clock),
   leases: new NodeLeases(deps.clock),
   refusals,

@@ -115,6 +115,7 @@ async function finalizer({ deps }: Executor, operation: NodeOperation, { kind }:
 function nameOf(action: NodeAction): string {
   if ('node' in action) return `${action.kind} ${action.node}`
   if (action.kind === 'EvictPod') return `${action.kind} ${action.pod.uid}`
+  if (action.kind === 'WritePlaceholder') return `${action.change} ${action.job.metadata.name}`
   if (action.kind === 'RestartDeployment') return `${action.kind} ${action.deployment.uid}`
   return isProviderAction(action) ? `${action.kind} ${requestKey(action)}` : action.kind
 }
@@ -241,6 +242,8 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
       return await executor.hookJobs.create(sessionOf(view), action)
     case 'DeleteJob':
       return await deleteJob(sessionOf(view).client, action)
+    case 'WritePlaceholder':
+      return await executor.placeholders.write(sessionOf(view).client, action)
     case 'CreateFreeze':
       await applyTrigger(executor.deps.client, renderFreeze(observed.cluster, action))
       return

@@ -5,10 +5,12 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { optedInWorkloads } from '../../core/nodes/availability/start-first.ts'
 import type { ClusterFacts, NodesObserved } from '../../core/nodes/model.ts'
+import type { RoomFacts } from '../../core/nodes/room-facts.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { fleetFacts } from '../../core/nodes/schedule/waves.ts'
 import { freezesFor } from '../../core/nodes/state/freeze.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
+import { unboundPlaceholders } from '../../core/nodes/state/make-room.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { profileOf } from '../../core/nodes/state/profile.ts'
 import { runFacts } from '../../core/nodes/state/run-facts.ts'
@@ -26,6 +28,7 @@ import type { HookJobs } from './hook-jobs.ts'
 import type { NodeLeases } from './node-leases.ts'
 import type { NodeRefusals } from './node-refusals.ts'
 import { observeUpgrade } from './observe-upgrade.ts'
+import { autoscalerEventOf, type Placeholders } from './placeholders.ts'
 import type { PodWatch } from './pod-watch.ts'
 import { tryRestarts } from './restart-deployment.ts'
 
@@ -37,6 +40,7 @@ export interface OperationView extends ObservedCluster {
 export interface RunMemory {
   readonly drains: Drains
   readonly hookJobs: HookJobs
+  readonly placeholders: Placeholders
   readonly pods: PodWatch
   readonly leases: NodeLeases
   readonly refusals: NodeRefusals
@@ -77,7 +81,7 @@ const FROM_CACHES: Reread = { freshness: Freshness.Cached, goingDown: new Set() 
 
 export async function observeOperation(
   deps: ControllerDeps,
-  { drains, hookJobs, pods, leases, refusals }: RunMemory,
+  { drains, hookJobs, placeholders, pods, leases, refusals }: RunMemory,
   { operation, cluster }: OperationSubject,
   { freshness, goingDown }: Reread = FROM_CACHES,
 ): Promise<OperationView> {
@@ -88,13 +92,14 @@ export async function observeOperation(
     freshControlPlane,
   })
   const hooks = await hookJobs.observe({ cluster, operation, capabilities: capabilitiesOf(seen) }, seen.session)
+  const room = await placeholders.observe({ cluster, operation }, ifComplete(seen.session))
   const basis = { ...seen.facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] }
   const liveness = { leases: await leases.observe(basis, seen.session) }
   const watched = pods.observe({ ...basis, ...liveness }, ifComplete(seen.session))
   const facts = await withDrains(
     deps,
     drains,
-    { ...seen, facts: { ...seen.facts, ...hooks, ...liveness, ...watched }, operation, cluster },
+    { ...seen, facts: { ...seen.facts, ...hooks, ...room, ...liveness, ...watched }, operation, cluster },
     goingDown,
   )
   const validation = await validateSettings(seen, { operation, cluster })
@@ -124,22 +129,24 @@ export async function observeOperation(
   }
 }
 
-/** Adds the state of the batch's drains to the facts. */
+/** Adds the state of the batch's drains, and what they wait for, to the facts. */
 async function withDrains(
   { clock }: ControllerDeps,
   drains: Drains,
   seen: ObservedCluster & OperationSubject,
   goingDown: ReadonlySet<string>,
-): Promise<ClusterFacts> {
+): Promise<ClusterFacts & RoomFacts> {
   const { session, facts, cluster, operation } = seen
   const lock = lockOf(cluster)
   if (session === undefined || session.tooLarge || lock?.uid !== operation.metadata.uid) return facts
   const observed = { ...facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] }
-  const optedIn = optedInWorkloads(runFacts(observed, lock, clock.now()))
-  const refusedRestarts = await tryRestarts(session.client, optedIn, clock.now())
+  const run = runFacts(observed, lock, clock.now())
+  const refusedRestarts = await tryRestarts(session.client, optedInWorkloads(run), clock.now())
+  const waiting = unboundPlaceholders(run.observed).flatMap(([, { job, pod = job }]) => pod ?? [])
   return {
     ...facts,
     refusedRestarts,
+    autoscalerEvent: await autoscalerEventOf(session.client, waiting),
     members: await drains.observe({ ...observed, refusedRestarts, session }, goingDown),
   }
 }

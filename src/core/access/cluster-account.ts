@@ -20,6 +20,8 @@ export interface AccountNeeds {
   readonly hookNamespaces: readonly string[]
   readonly jobChecks: boolean
   readonly startFirst: boolean
+  /** The namespace of the placeholders, or undefined if the cluster has no `drain.makeRoom`. */
+  readonly roomNamespace?: string | undefined
 }
 
 interface Metadata {
@@ -44,6 +46,7 @@ export function renderAccount({
   hookNamespaces,
   jobChecks,
   startFirst,
+  roomNamespace,
 }: AccountNeeds): AccountObject[] {
   const isAboutJobs = ({ resources, verbs }: Grant): boolean =>
     resources?.includes('jobs') === true && verbs.includes('create')
@@ -65,6 +68,7 @@ export function renderAccount({
       ),
     ),
     ...(startFirst ? renderRoles('start-first', GRANTS['start-first']) : []),
+    ...(roomNamespace === undefined ? [] : renderRoles('make-room', GRANTS['make-room'], roomNamespace)),
     render(SECRETS, { ...ACCOUNT, annotations }, { type: 'kubernetes.io/service-account-token' }),
   ]
 }

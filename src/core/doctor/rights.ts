@@ -57,6 +57,7 @@ const CHART_VALUES: Partial<Record<Need['set'], string>> = {
   nodes: 'rbac.nodes=true',
   reboot: 'rbac.reboot=true',
   'start-first': 'rbac.startFirst=true',
+  'make-room': 'rbac.makeRoom=true',
 }
 
 export function poolNeeds({ metadata: { namespace = '' }, spec: { backend, snapshot } }: ClusterPool): Need[] {
@@ -74,11 +75,12 @@ const vkobeSets = (vkobe: VkobeSettings | undefined): Need['set'][] => [
   ...(vkobe?.metricsApi ? (['vkobe-metrics'] as const) : []),
 ]
 
-export function clusterNeeds({ spec: { provider, connection } }: ManagedCluster): Need[] {
+export function clusterNeeds({ spec: { provider, connection, drain } }: ManagedCluster): Need[] {
   const isRemote = connection.inCluster !== true
   const needs: Need[] = [{ set: 'nodes', namespace: 'kube-system', isRemote }]
   if (provider.type === 'reboot')
     needs.push({ set: 'reboot', namespace: provider.reboot?.namespace ?? 'kube-system', isRemote })
+  if (drain.makeRoom) needs.push({ set: 'make-room', namespace: drain.makeRoom.namespace, isRemote })
   const place = provider.type === 'clusterApi' ? clusterPlaceOf(provider.clusterApi) : undefined
   return place === undefined ? needs : [...needs, { set: 'cluster-api-machines', namespace: place.namespace }]
 }

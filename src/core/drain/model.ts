@@ -86,6 +86,8 @@ export interface SuccessorWait {
    * It may be on another node of the batch.
    */
   readonly trial?: string | undefined
+  /** The UIDs of the pods whose room a placeholder still takes. When such a pod is due, it is reported in `awaitsRoom` instead of evicted. */
+  readonly reserved?: ReadonlySet<string> | undefined
   /**
    * When the wait for replacement pods ended, in epoch milliseconds, or infinity while it lasts. The drain's timeout
    * counts from then, unless `onTimeout` is `Force`.
@@ -242,6 +244,8 @@ export interface DrainPlan {
   readonly actions: readonly DrainAction[]
   /** The pods that are due to be deleted although their PodDisruptionBudget does not allow it. */
   readonly forced?: readonly ForcedPod[]
+  /** The UIDs of the pods that are due for eviction as soon as their placeholders are gone, in order. */
+  readonly awaitsRoom?: readonly string[]
   /** What blocks the drain now, or blocked it when it ended. */
   readonly blockers: readonly Blocker[]
   /** The `namespace/name` of the pods that were recreated on the node after an eviction, and that the drain leaves there. */

@@ -67,9 +67,17 @@ export function planDrain(observed: DrainObserved, now: number): DrainPlan {
   const gaveUp = observed.policy.onTimeout === 'Skip' ? 'Skipped' : 'Failed'
   const patient = observed.policy.onTimeout === 'Force'
   if (!patient && judged.some(({ verdict }) => verdict.kind === 'block')) return ending(situation, gaveUp)
-  const actions = evictions(situation)
-  if (!patient && actions.length === 0 && isHopeless(situation)) return ending(situation, gaveUp)
-  return inProgress(situation, actions, situation.deadline)
+  const due = evictions(situation)
+  if (!patient && due.length === 0 && isHopeless(situation)) return ending(situation, gaveUp)
+  return evicting(situation, due)
+}
+
+function evicting(situation: DrainState, due: readonly DrainAction[]): DrainPlan {
+  const { reserved, free = [] } = Object.groupBy(due, ({ pod }) =>
+    situation.observed.successorWait?.reserved?.has(pod.uid) ? 'reserved' : 'free',
+  )
+  const plan = inProgress(situation, free, situation.deadline)
+  return reserved === undefined ? plan : { ...plan, awaitsRoom: reserved.map(({ pod }) => pod.uid) }
 }
 
 function isDrained({ observed, left, now, deadline }: DrainState): boolean {

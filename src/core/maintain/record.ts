@@ -3,11 +3,13 @@
  * can be resumed. The record never contains the text or output of a command.
  */
 
+import type { MakeRoom } from '../../api/v1alpha1/make-room.ts'
+import { DEFAULT_ROOM } from '../../api/v1alpha1/make-room.ts'
 import type { ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import type { Overrides } from '../../api/v1alpha1/overrides.ts'
-import type { CommandLineWay } from '../nodes/provider-facts.ts'
+import type { Capabilities, CommandLineWay } from '../nodes/provider-facts.ts'
 import type { RolloutRequest } from '../nodes/state/cluster-insight.ts'
 
 /** The namespace and name of both the ConfigMap that stores the record and the Lease that keeps a second run from starting. */
@@ -48,6 +50,10 @@ export interface RunOptions {
   readonly drainTimeout?: string
   readonly jobTimeout?: string
   readonly loadBalancerDelay?: string
+  readonly makeRoom?: boolean
+  readonly roomNamespace?: string
+  readonly roomImage?: string
+  readonly roomWindow?: number
   readonly force?: boolean
   readonly allowUnreadyWorkers?: boolean
   readonly maxUnavailable?: number | string
@@ -140,6 +146,14 @@ export function wayOfRun({ retirement, drill }: RunOptions): CommandLineWay {
   if (retirement === undefined) return drill === undefined ? 'Maintain' : `${drill}Drill`
   if (retirement.replaces) return 'RetireAndReplace'
   return retirement.hasCommand ? 'Retire' : 'Empty'
+}
+
+export const roomOf = ({ makeRoom, roomNamespace, roomImage }: RunOptions): MakeRoom | undefined =>
+  makeRoom ? { namespace: roomNamespace ?? DEFAULT_ROOM.namespace, image: roomImage ?? DEFAULT_ROOM.image } : undefined
+
+/** Returns the labels and zones of the pool that a retirement empties for good, unless the user has named single nodes. */
+export function oldPoolOf({ options, selection: { selector } }: RunRecord): Capabilities['oldPool'] {
+  return options.retirement?.replaces === false && selector?.names === undefined ? selector : undefined
 }
 
 export const isFinished = (command: CommandRecord | undefined): boolean => command?.finalBootId !== undefined

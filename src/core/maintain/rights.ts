@@ -2,8 +2,10 @@
  * Lists the RBAC permissions without which a run would stop half way. Optional permissions, which only give the plan
  * more information, are named in the plan instead.
  */
+
 import { NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
-import { type Grant, type Right, rightsIn } from '../doctor/rights.ts'
+import type { MakeRoom } from '../../api/v1alpha1/make-room.ts'
+import { type Grant, type Right, rightsIn, rightsOf } from '../doctor/rights.ts'
 import { RUN_OBJECT } from './record.ts'
 
 const grant = (group: string, resource: string, verbs: readonly string[], more: Partial<Grant> = {}): Grant => ({
@@ -35,6 +37,10 @@ export const RUN_RIGHTS: readonly Right[] = rightsIn(
   ],
   RUN_OBJECT.namespace,
 )
+
+/** Returns the further permissions of a run with `--make-room`, in the namespace of its placeholders. */
+export const roomRights = (room: MakeRoom | undefined): Right[] =>
+  room ? rightsOf({ set: 'make-room', namespace: room.namespace }) : []
 
 export function describeRight({ verb, target, access }: Right): string {
   const namespace = 'resourceAttributes' in access ? access.resourceAttributes['namespace'] : undefined

@@ -11,6 +11,7 @@ import type { NodeOperation, NodeOperationSpec } from '../../api/v1alpha1/node-o
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { COMMAND_PROVIDER, MAINTAINED_CLUSTER } from '../nodes/state/command.ts'
 import type { RunOptions, RunRecord } from './record.ts'
+import { roomOf } from './record.ts'
 
 export const NODE_GROUPS = [
   { name: 'control', type: 'control' },
@@ -39,6 +40,7 @@ export function renderCluster(options: RunOptions, healthChecks: NodeHealthCheck
         timeout,
         loadBalancerDelay,
         force,
+        makeRoom: roomOf(options),
         waitCompleted: jobTimeout === undefined ? undefined : { timeout: jobTimeout },
       }),
       pace: { canary: 'One', ...(soak !== undefined && { soakTime: soak }) },

@@ -23,6 +23,7 @@ import type {
   ProviderProblems,
   ScalingGroupFacts,
 } from './provider-facts.ts'
+import type { RoomFacts } from './room-facts.ts'
 import type { UpgradeFacts } from './upgrade-facts.ts'
 
 /** Who has cordoned a node or set a guard on it. The value is `ours` if the node has the annotation that Kobe adds in the same write. */
@@ -116,6 +117,7 @@ export interface DrainFacts {
   /** The requests, such as evictions, that the drain would send in its next reconcile. */
   readonly actions?: readonly unknown[]
   readonly forced?: DrainPlan['forced']
+  readonly awaitsRoom?: DrainPlan['awaitsRoom']
   readonly blockers?: readonly { readonly cause: BlockCause; readonly pods?: readonly string[] }[]
   /** The `namespace/name` of each pod that was recreated on the cordoned node and stays there. */
   readonly returned?: readonly string[]
@@ -284,7 +286,7 @@ export interface ObstacleFacts {
   readonly obstaclesError?: string
 }
 
-export interface NodesObserved extends ClusterFacts, ObstacleFacts, HookFacts {
+export interface NodesObserved extends ClusterFacts, ObstacleFacts, HookFacts, RoomFacts {
   readonly cluster: ManagedCluster
   readonly operation: NodeOperation
   readonly freezes: readonly Freeze[]

@@ -2,7 +2,7 @@
  * Defines what a provider reports: its machines, its scaling groups and its capabilities. `providers/provider.ts`
  * builds on these types.
  */
-import type { NodeType } from '../../api/v1alpha1/node-group.ts'
+import type { NodeSelector, NodeType } from '../../api/v1alpha1/node-group.ts'
 
 /** The actual or desired settings of a machine. An absent field is unknown or not requested. */
 export interface Settings {
@@ -194,6 +194,10 @@ export type CommandLineWay = 'Maintain' | 'CarefulDrill' | 'PlainDrill' | 'Empty
 export interface Capabilities {
   /** The kind of run, if the provider is the user's command and exists only inside the CLI's process. */
   readonly commandLine?: CommandLineWay
+  /** The labels and zones of the pool that a retirement empties for good. Nodes that join with them must get no pods. */
+  readonly oldPool?: Pick<NodeSelector, 'matchLabels' | 'zones'> | undefined
+  /** For how many nodes at a time a retirement makes room, if the user has set that. */
+  readonly roomWindow?: number | undefined
   /** Whether machines can be stopped, changed and started, as the strategy Restart requires. */
   readonly restart: boolean
   /** Whether machines can be restarted in place with `reboot`. This may be true even if `restart` is false. */

@@ -76,6 +76,8 @@ export interface SchedulingFacts {
    * not be listed is absent.
    */
   readonly owners?: ReadonlyMap<string, ReadonlyMap<string, KubeObject>> | undefined
+  /** Whether the cluster uses `drain.makeRoom`. The room that one of Kobe's placeholders takes is then free for its own pod. */
+  readonly usesPlaceholders?: boolean | undefined
   readonly unreadable: readonly Unreadable[]
 }
 
@@ -113,4 +115,6 @@ export interface PodPlacement extends Judgement {
   readonly controllerUid: string
   readonly from: string
   readonly preemption?: Preemption | undefined
+  /** The pod itself, if it fits only in room that has yet to be made for it. Its verdict is then `Fits`, without a node. */
+  readonly needsRoom?: TrimmedPod | undefined
 }

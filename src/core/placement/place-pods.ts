@@ -2,7 +2,8 @@
  * Predicts where the pods of a batch of nodes would be scheduled, in three steps:
  *
  * 1. The leaving nodes are cordoned and their pods evicted. A pod that finds a node now `Fits`.
- * 2. A pod that finds none may preempt pods of lower priority, which then look for a node themselves.
+ * 2. A pod that finds none gets room made for it, if that is possible. Otherwise it may preempt pods of lower priority,
+ *    which then look for a node themselves.
  * 3. The leaving nodes are gone, back or replaced. A pod that finds a node only now `Waits`, if its PodDisruptionBudget
  *    allows that.
  *
@@ -49,6 +50,8 @@ export interface PlacementRequest {
   readonly notInService?: ReadonlySet<string> | undefined
   /** The nodes on which pods may be placed although they are cordoned now. */
   readonly uncordoned?: ReadonlySet<string> | undefined
+  /** Returns true if a node will be added for this pod before its eviction, should it fit on none. */
+  readonly getsRoom?: ((pod: TrimmedPod) => boolean) | undefined
 }
 
 /** Returns the predicted placement of each pod that its controller would recreate elsewhere, sorted by the pod's name. */
@@ -62,6 +65,7 @@ export function placeAdditionalPod(facts: SchedulingFacts, pod: TrimmedPod, requ
   return snapshot.trial(() => {
     const { leaving, coming = [], notInService = [] } = request
     const closed = closeNodes(snapshot, [...leaving, ...notInService], UNSCHEDULABLE)
+    snapshot.freeRoomOf(pod)
     return findPlace(snapshot, pod, { closed, preferred: coming.map((node) => addNode(snapshot, node)), before: 0 })
       .judgement
   })
@@ -87,6 +91,7 @@ interface Mover {
   readonly from: Host
   judgement: Judgement
   preemption?: Preemption
+  needsRoom?: boolean
 }
 
 function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
@@ -105,8 +110,8 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   const movers = leaving.flatMap((host) => evict(snapshot, host)).toSorted(hardestFirst)
   const duringDrain = new Map([...closed, ...closeNodes(snapshot, request.leaving, UNSCHEDULABLE)])
   const search = { closed: duringDrain, preferred: joined, before }
-  const victims = preemptFor(facts, placeAll(snapshot, movers, search), movers, search)
-  const unplaced = [...new Set([...movers, ...victims])].filter(({ resident }) => resident.host === undefined)
+  const victims = preemptFor(facts, withoutNewRoom(placeAll(snapshot, movers, search), request), movers, search)
+  const unplaced = [...new Set([...movers, ...victims])].filter((one) => !one.resident.host && !one.needsRoom)
   const placements = (): PodPlacement[] => movers.map(placementOf).toSorted((a, b) => (a.pod < b.pod ? -1 : 1))
   if (request.staysCordoned) return placements()
 
@@ -116,6 +121,12 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   letWait(snapshot, unplaced, { closed, preferred: back, before })
   enforceBudgets(unplaced, facts.budgets, request)
   return placements()
+}
+
+/** Marks the unplaced pods for which room will be made, and returns the others. */
+function withoutNewRoom(unplaced: readonly Mover[], { getsRoom }: PlacementRequest): Mover[] {
+  for (const mover of unplaced) mover.needsRoom = getsRoom?.(mover.resident.pod) === true
+  return unplaced.filter(({ needsRoom }) => !needsRoom)
 }
 
 export function uncordon(snapshot: Snapshot, names: Iterable<string> = []): void {
@@ -217,9 +228,11 @@ function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search)
   let looks = 0
   for (const mover of movers) {
     const { pod } = mover.resident
-    const known = failures.size === 0 ? undefined : failures.get(shapeOf(pod))
+    const reserved = snapshot.freeRoomOf(pod)
+    const known = failures.size === 0 || reserved.length > 0 ? undefined : failures.get(shapeOf(pod))
     const shortlist = looks > MAX_CHECKED_NODES ? shortlistFor(pod) : undefined
-    const found = known ?? findPlace(snapshot, pod, { ...search, before, shortlist })
+    const preferred = [...reserved, ...search.preferred]
+    const found = known ?? findPlace(snapshot, pod, { ...search, preferred, before, shortlist })
     mover.judgement = found.judgement
     if (found.host === undefined) {
       failures.set(shapeOf(pod), found)
@@ -271,8 +284,9 @@ function overBudget({ judgement, resident }: Mover, limit: string, { budgetsMayO
   return { ...judgement, reason: `${reason}, so the drain fails unless the budget is lifted` }
 }
 
-function placementOf({ resident: { pod }, from, judgement, preemption }: Mover): PodPlacement {
+function placementOf({ resident: { pod }, from, judgement, preemption, needsRoom }: Mover): PodPlacement {
   const identity = { pod: podName(pod), controllerUid: controllerOf(pod)?.uid ?? '', from: from.node.metadata.name }
+  if (needsRoom) return { ...identity, verdict: 'Fits', needsRoom: pod }
   if (!preemption?.victims.length) return { ...identity, ...judgement }
   return {
     ...identity,

@@ -15,7 +15,7 @@ function listedNamespaces(term: PodAffinityTerm, owner: TrimmedPod): readonly st
 }
 
 /** Returns true if this affinity term of the pod `owner` selects the pod `other`. */
-function refersTo(snapshot: Snapshot, term: PodAffinityTerm, owner: TrimmedPod, other: TrimmedPod): boolean {
+export function refersTo(snapshot: Snapshot, term: PodAffinityTerm, owner: TrimmedPod, other: TrimmedPod): boolean {
   const { namespace = '', labels } = other.metadata
   const isInScope =
     (listedNamespaces(term, owner) ?? term.namespaces)?.includes(namespace) ||

@@ -4,6 +4,7 @@ import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
+import { Label } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { PodIndex } from './pod-index.ts'
@@ -32,7 +33,10 @@ export interface Resident {
   requests: Amounts | undefined
 }
 
-export type SnapshotFacts = Pick<SchedulingFacts, 'nodes' | 'pods' | 'volumes' | 'csiNodes' | 'namespaces'>
+export type SnapshotFacts = Pick<
+  SchedulingFacts,
+  'nodes' | 'pods' | 'volumes' | 'csiNodes' | 'namespaces' | 'usesPlaceholders'
+>
 
 /** Returns the topology domain that a node counts for, if any. */
 type DomainOf = (node: PlacementNode) => string | undefined
@@ -79,9 +83,11 @@ export class Snapshot {
   readonly namespaces: ReadonlyMap<string, KubeObject> | undefined
   readonly #byName = new Map<string, Host>()
   readonly #domains = new Map<string, { readonly domainOf: DomainOf; readonly sizes: Map<string, number> }>()
+  readonly #usesPlaceholders: boolean
   #undo: (() => void)[] | undefined
 
-  constructor({ nodes, pods, volumes, csiNodes, namespaces }: SnapshotFacts) {
+  constructor({ nodes, pods, volumes, csiNodes, namespaces, usesPlaceholders = false }: SnapshotFacts) {
+    this.#usesPlaceholders = usesPlaceholders
     for (const node of nodes.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))) this.setNode(node)
     for (const pod of pods) {
       const host = this.#byName.get(pod.spec?.nodeName ?? '')
@@ -151,6 +157,18 @@ export class Snapshot {
   removePod(pod: TrimmedPod): void {
     const resident = this.host(pod.spec?.nodeName ?? '')?.residents.find((one) => one.pod === pod)
     if (resident !== undefined) this.move(resident, undefined)
+  }
+
+  /** Removes the placeholders that hold room for the pod, and returns their nodes. */
+  freeRoomOf({ metadata }: TrimmedPod): Host[] {
+    if (!this.#usesPlaceholders) return []
+    return this.index
+      .candidates({ matchLabels: { [Label.placeholderFor]: metadata.uid } }, undefined)
+      .flatMap((one) => {
+        const { host } = one
+        this.move(one, undefined)
+        return host ?? []
+      })
   }
 
   move(resident: Resident, to: Host | undefined): void {

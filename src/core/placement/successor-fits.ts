@@ -12,6 +12,7 @@ export function successorFits(facts: SchedulingFacts, pod: TrimmedPod, nodes: It
   const snapshot = snapshotOf(facts)
   return snapshot.trial(() => {
     snapshot.removePod(pod)
+    snapshot.freeRoomOf(pod)
     const hosts = [...nodes]
       .flatMap((name) => snapshot.host(name) ?? [])
       .filter(({ node }) => !node.spec?.unschedulable)

@@ -13,6 +13,7 @@ import {
   type CommandOutcome,
   type CommandRecord,
   isFinished,
+  oldPoolOf,
   type RunRecord,
   unfinishedCommands,
   wayOfRun,
@@ -149,6 +150,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     type: COMMAND_PROVIDER,
     capabilities: () => ({
       commandLine: wayOfRun(store.record.options),
+      oldPool: oldPoolOf(store.record),
+      roomWindow: store.record.options.roomWindow,
       // The machines are derived from the Nodes, so a Node without one has only just joined, and is not missing from a list.
       sharesCluster: true,
       reboot: true,

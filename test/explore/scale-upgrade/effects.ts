@@ -20,6 +20,7 @@ function effect(world: World, action: NodeAction): World {
     case 'RemoveFinalizer':
     case 'CreateJob':
     case 'DeleteJob':
+    case 'WritePlaceholder':
       return world
     case 'CreateMachine':
       return launch(world, action.machine.name)

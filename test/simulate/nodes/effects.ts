@@ -56,6 +56,7 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
     case 'CreateFreeze':
     case 'CreateJob':
     case 'DeleteJob':
+    case 'WritePlaceholder':
       throw new Error(`a restart must not plan ${action.kind}`)
     default:
       return assertNever(action)

@@ -748,6 +748,23 @@ spec:
                           maxLength: 64
                           type: string
                           default: 24h
+                    makeRoom:
+                      description: If this field is set, Kobe creates a placeholder pod for each pod that fits on no other node, and evicts only after an autoscaler has added nodes for them. It needs the role `kobe-make-room`, and has no effect on rotations and forced drains.
+                      type: object
+                      properties:
+                        namespace:
+                          description: Namespace of the placeholders in the managed cluster.
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxLength: 63
+                          type: string
+                          default: kube-system
+                        image:
+                          description: Image of the placeholders. It need not start, and must not exit if it does.
+                          minLength: 1
+                          maxLength: 512
+                          type: string
+                          default: registry.k8s.io/pause:3.10
                     loadBalancerDelay:
                       description: "Minimum time between cordoning a node and taking it down, so that load balancers can stop sending it traffic. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise `0s`."
                       pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$

@@ -4,6 +4,7 @@
  */
 
 import { resolve } from 'node:path'
+import { DEFAULT_ROOM } from '../../../api/v1alpha1/make-room.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { MAX_UPLOAD_BYTES } from '../../../base/size-limits.ts'
 import { parseCertificates, parseYaml, readUserFile } from '../../../client/user-file.ts'
@@ -24,7 +25,8 @@ export async function readKubeconfig(path: string, cwd: string): Promise<string>
   return file.text
 }
 
-function needsOf(input: CommandInput, { provider, healthChecks, hooks = [] }: ClusterDescription) {
+function needsOf(input: CommandInput, { provider, healthChecks, hooks = [], drain }: ClusterDescription) {
+  const room = isRecord(drain) ? drain['makeRoom'] : undefined
   const { namespace = 'kube-system' } = isRecord(provider['reboot']) ? provider['reboot'] : {}
   return {
     rebootNamespace: provider.type === 'reboot' ? String(namespace) : undefined,
@@ -34,6 +36,7 @@ function needsOf(input: CommandInput, { provider, healthChecks, hooks = [] }: Cl
       .map((hook) => String(hook['namespace'] ?? 'kube-system')),
     jobChecks: [healthChecks].flat().some((check) => isRecord(check) && check['type'] === 'job'),
     startFirst: input.options.startFirst === true,
+    roomNamespace: isRecord(room) ? String(room['namespace'] ?? DEFAULT_ROOM.namespace) : undefined,
   }
 }
 

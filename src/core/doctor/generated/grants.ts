@@ -18,6 +18,11 @@ export const GRANTS = {
     {"role":"ClusterRole kobe-cluster-api-classes","namespaced":false,"apiGroups":["cluster.x-k8s.io"],"resources":["clusterclasses"],"verbs":["get"]},
     {"role":"ClusterRole kobe-cluster-api-classes","namespaced":false,"apiGroups":["apiextensions.k8s.io"],"resources":["customresourcedefinitions"],"verbs":["get"]},
   ],
+  'make-room': [
+    {"role":"Role kobe-make-room","namespaced":true,"apiGroups":["batch"],"resources":["jobs"],"verbs":["list","create","patch","delete"]},
+    {"role":"Role kobe-make-room","namespaced":true,"apiGroups":[""],"resources":["pods"],"verbs":["create"]},
+    {"role":"Role kobe-make-room","namespaced":true,"apiGroups":[""],"resources":["events"],"verbs":["list"]},
+  ],
   'members': [
     {"role":"ClusterRole kobe-members","namespaced":true,"apiGroups":[""],"resources":["configmaps","services"],"verbs":["get","list","watch","create","patch","delete"]},
     {"role":"ClusterRole kobe-members","namespaced":true,"apiGroups":[""],"resources":["secrets"],"verbs":["get","list","watch","create","delete"]},

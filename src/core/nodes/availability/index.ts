@@ -21,6 +21,7 @@
  *    will preempt counts as evicted too (`preempted-pods.ts`).
  * 6. Its workload is served and has not been tried on a target, and another of its pods moves or soaks (`proof/`).
  * 7. Moved pods fail on targets, or the first of them has yet to stay Ready there for the soak time.
+ * 8. The room that Kobe has asked an autoscaler for does not exist yet (`kept-for-room.ts`).
  *
  *   set                                      `mustStay`, while pods are expected     `floor`, always
  *   a workload that wants one pod            none
@@ -63,10 +64,11 @@ import {
   keptForWebhooks,
 } from './eviction-rules.ts'
 import { keptBySets } from './kept-by-sets.ts'
+import { keptForRoom } from './kept-for-room.ts'
 import { setsOf } from './pod-sets.ts'
 import { keptForProof, keptWhileUntried } from './proof/kept-pods.ts'
 import { soakingPod } from './proof/proof.ts'
-import { keptByDrain } from './start-first.ts'
+import { hasRestartUnderWay, keptByDrain } from './start-first.ts'
 import { isEndpoint, leavingWorkloads, nodeNameOf, podsOfController } from './workloads.ts'
 
 /**
@@ -90,7 +92,9 @@ const RULES: readonly Rule[] = [
 export const keptPods = memoize((facts: RunFacts): ReadonlyMap<string, Kept> => {
   if (facts.profile.drainsPlainly) return new Map()
   const kept = RULES.reduce<readonly Kept[]>((earlier, rule) => earlier.concat(rule(facts, earlier)), [])
-  return new Map(kept.map((one) => [one.pod.metadata.uid, one]))
+  // A start-first pod that takes its room makes its predecessor look as if it had none, so the rolling update gives the reason then.
+  const all = hasRestartUnderWay(facts) ? [...keptForRoom(facts), ...kept] : [...kept, ...keptForRoom(facts)]
+  return new Map(all.map((one) => [one.pod.metadata.uid, one]))
 })
 
 /** Returns true if a rule keeps the pod, and its node's drain confirms that it neither has evicted the pod nor is about to. */

@@ -15,11 +15,14 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { budgetName } from '../../drain/budgets.ts'
 import { lastingClaimsOf, podName, toleratesCordon } from '../../drain/pod.ts'
 import { placeAdditionalPod } from '../../placement/place-pods.ts'
+import { hasRuleByZone } from '../../placement/placeholder-place.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
 import type { Note } from '../../plan.ts'
 import { placementRequest } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
+import type { Placeholder } from '../room-facts.ts'
 import type { NodeAction } from '../state/action.ts'
+import { makesRoom, mayGetNewNode } from '../state/make-room.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import { fullQuota } from './refusals/quotas.ts'
@@ -104,10 +107,14 @@ function podObstacle(facts: RunFacts, { wanted }: Workload, pod: TrimmedPod): st
  */
 function roomObstacle(facts: RunFacts, pod: TrimmedPod, nodes: readonly string[]): string | undefined {
   const { scheduling } = facts.observed
+  if (expectsRoom(facts) && mayGetNewNode(facts, pod) && !hasRuleByZone(pod)) return undefined
   const going = nodes.flatMap((name) => facts.byName.get(name) ?? [])
   const { verdict, reason } = (scheduling && placeAdditionalPod(scheduling, pod, placementRequest(facts, going))) ?? {}
   return verdict === 'DoesNotFit' ? `no other node has room for a second pod (${reason})` : undefined
 }
+
+/** Returns true if a second pod may count on a node that does not exist yet. During a batch, its placeholder shows the room instead. */
+const expectsRoom = (facts: RunFacts): boolean => makesRoom(facts) && facts.batch === undefined
 
 const recordOf = ({ batch }: RunFacts, { uid }: Workload): StartFirst | undefined =>
   batch?.startedFirst?.find((one) => one.uid === uid)
@@ -176,9 +183,23 @@ function dueRestarts(facts: RunFacts): { workload: DeploymentWorkload; pod: Trim
   })
 }
 
+/** Returns true while a restart that the batch has begun has not stopped its old pods yet. */
+export const hasRestartUnderWay = (facts: RunFacts): boolean =>
+  facts.batch?.startedFirst !== undefined &&
+  optedInWorkloads(facts).some((workload) => recordOf(facts, workload) && awaitingRestart(facts, workload))
+
+const placeholdersOf = ({ observed }: RunFacts, { pods }: Workload): Placeholder[] =>
+  pods.flatMap(({ metadata }) => observed.placeholders?.get(metadata.uid) ?? [])
+
+/** Returns the placeholders that have to go before the next restart can begin. */
+export const placeholdersBeforeRestart = (facts: RunFacts): Placeholder[] =>
+  dueRestarts(facts)
+    .map(({ workload }) => placeholdersOf(facts, workload))
+    .find(({ length }) => length > 0) ?? []
+
 export const newRestarts = (facts: RunFacts): StartFirst[] =>
   dueRestarts(facts)
-    .filter(({ workload }) => recordOf(facts, workload) === undefined)
+    .filter(({ workload }) => recordOf(facts, workload) === undefined && placeholdersOf(facts, workload).length === 0)
     .map(({ workload: { uid, object }, pod }) => ({
       uid,
       generation: object.metadata.generation ?? 0,

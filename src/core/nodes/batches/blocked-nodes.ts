@@ -31,6 +31,7 @@ import { crowdedOut, roomProblem } from '../limits/room.ts'
 import { labelsAtRisk } from '../limits/successor-labels.ts'
 import type { ClusterNode } from '../model.ts'
 import { isRetried } from '../state/command.ts'
+import { nodesWithRoomMade } from '../state/make-room.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
 
@@ -171,15 +172,17 @@ function refusedNodes(facts: RunFacts): ReadonlySet<string> | undefined {
 const Turn = {
   Damaged: 0,
   Mending: 1,
-  Free: 2,
+  /** The machines that were added for a node's pods cost money while they wait. */
+  WithRoomMade: 2,
+  Free: 3,
   /** A retirement drains nodes with pods first, so that a moved pod shows that the remaining nodes work before any node is given up. */
-  WithoutPods: 3,
-  Doubtful: 4,
-  Failed: 5,
-  FailedAndDoubtful: 6,
-  Undrainable: 7,
-  FailedAndUndrainable: 8,
-  WithoutRoom: 9,
+  WithoutPods: 4,
+  Doubtful: 5,
+  Failed: 6,
+  FailedAndDoubtful: 7,
+  Undrainable: 8,
+  FailedAndUndrainable: 9,
+  WithoutRoom: 10,
 } as const
 
 function turnAfterFailure(turn: number): number {
@@ -228,8 +231,10 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const refused = refusedNodes(facts)
   const failed = new Set(cluster.status?.failedNodes)
   const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
-  const byRoom = (name: string): number =>
-    keepsEmptiedNodes(facts.profile) && !podsOn(facts, name).some(needsNewPlace) ? Turn.WithoutPods : Turn.Free
+  const byRoom = (name: string): number => {
+    if (nodesWithRoomMade(facts.observed).has(name)) return Turn.WithRoomMade
+    return keepsEmptiedNodes(facts.profile) && !podsOn(facts, name).some(needsNewPlace) ? Turn.WithoutPods : Turn.Free
+  }
   const byPods = (name: string): number => turns.get(name) ?? (mending?.has(name) ? Turn.Mending : byRoom(name))
   const byState = (member: ClusterNode): number => {
     const { name } = member

@@ -14,6 +14,7 @@
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { plural } from '../../../base/plural.ts'
 import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/blocking-pods.ts'
+import { isPostponed } from '../availability/long-jobs.ts'
 import { hasTargetFor } from '../availability/proof/targets.ts'
 import { trialScores } from '../availability/proof/untried.ts'
 import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
@@ -31,7 +32,7 @@ import { completedRestart } from '../state/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { surges } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
-import { blockageOf, discoverNoRoom, failoverCost } from './blocked-nodes.ts'
+import { blockageOf, discoverNoRoom, failoverCost, undrainableNodes } from './blocked-nodes.ts'
 import { inStages, type Stage } from './stages.ts'
 
 export interface Work {
@@ -140,6 +141,18 @@ function untriedFirst(facts: RunFacts, members: readonly ClusterNode[]): readonl
   const scoreOf = (one: ClusterNode): number => (rankOf(one) === ORDINARY ? (scores.get(one.name) ?? 0) : 0)
   const isEarly = (one: ClusterNode): number => Number(rankOf(one) < ORDINARY)
   return members.toSorted((a, b) => isEarly(b) - isEarly(a) || scoreOf(b) - scoreOf(a))
+}
+
+/** Returns the workers outside the batch that will probably go next and whose drain is not blocked, in that order. */
+export function upcomingNodes(facts: RunFacts): ClusterNode[] {
+  const blockage = blockageOf(facts)
+  const blocked = undrainableNodes(facts)
+  const waiting = workOf(facts)
+    .queue.flatMap(({ candidates }) => candidates)
+    .filter(
+      (one) => isServing(one) && !facts.entries.has(one.name) && !blocked.has(one.name) && !isPostponed(facts, one),
+    )
+  return untriedFirst(facts, waiting).toSorted((a, b) => blockage(a) - blockage(b))
 }
 
 function pickFrom(facts: RunFacts, next: Stage, open: readonly ClusterNode[]): BatchSelection {

@@ -26,6 +26,7 @@ import type { NodesObserved } from '../model.ts'
 import { obstacleRefusal } from '../replace/obstacles.ts'
 import { planReplace } from '../replace/plan-replace.ts'
 import { planRetirement } from '../retire/plan-retirement.ts'
+import { withRoom } from '../run/make-room.ts'
 import { operationStatus } from '../run/operation-status.ts'
 import { planBatch } from '../run/plan-batch.ts'
 import { planNext } from '../run/plan-next.ts'
@@ -105,11 +106,11 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
 })
 
 /** Applies the safeguards that every planner needs before it evicts or terminates. */
-const planGuarded = (facts: RunFacts): Step =>
-  withCancellation(
-    facts.observed,
-    withHooks(facts, protectData(facts, withRecords(facts, withRefusedWrites(facts, withSuspects(facts, planHeld))))),
-  )
+function planGuarded(facts: RunFacts): Step {
+  const guards = [withRefusedWrites, withRoom, withRecords, protectData, withHooks]
+  const step = guards.reduce((planned, guard) => guard(facts, planned), withSuspects(facts, planHeld))
+  return withCancellation(facts.observed, step)
+}
 
 function planHeld(facts: RunFacts): Step {
   const { outcome } = facts.lock

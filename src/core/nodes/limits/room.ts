@@ -1,10 +1,12 @@
 /**
  * Checks that evicted pods have somewhere to go. Unless an override says otherwise, each must fit on a node that is in
  * service outside the batch. In a restart in place, or a replacement without surge, a pod may also stay Pending until
- * its node is back or replaced. A pod whose placement Kobe cannot predict is allowed.
+ * its node is back or replaced. A pod whose placement Kobe cannot predict is allowed, and so is one for which Kobe
+ * makes room first (`run/make-room.ts`).
  */
 
 import type { Taint } from '../../../api/builtin/node.ts'
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -16,6 +18,7 @@ import { describeUnplaced, type PlacementRequest, placePods } from '../../placem
 import type { ClusterNode } from '../model.ts'
 import { isStaying } from '../state/command.ts'
 import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'
+import { makesRoom, mayGetNewNode } from '../state/make-room.ts'
 import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
@@ -48,12 +51,15 @@ const closedToRetirement = memoize(
 
 export function placementRequest(facts: RunFacts, going: readonly ClusterNode[]): PlacementRequest {
   const { observed } = facts
+  const leaving = going.map(({ name }) => name)
+  const getsRoom = makesRoom(facts) ? (pod: TrimmedPod): boolean => mayGetNewNode(facts, pod) : undefined
   if (keepsEmptiedNodes(facts.profile))
-    return { leaving: going.map(({ name }) => name), notInService: closedToRetirement(observed), staysCordoned: true }
+    return { leaving, getsRoom, notInService: closedToRetirement(observed), staysCordoned: true }
   const restricted = restrictedNodes(observed).flatMap((name) => facts.byName.get(name) ?? [])
   const namesOf = (members: readonly ClusterNode[]): Set<string> => new Set(members.map(({ name }) => name))
   return {
-    leaving: going.map(({ name }) => name),
+    leaving,
+    getsRoom,
     notInService: namesOf(restricted.filter((member) => notInService(observed, member) !== undefined)),
     uncordoned: namesOf(restricted.filter(hasEarlyCordon)),
     // Storage operators pin their pods to a node, and relax their PodDisruptionBudget once they see its drain.
@@ -114,6 +120,13 @@ export function placementsOf(facts: RunFacts, going: readonly ClusterNode[]): Po
   if (last.nodes !== nodes)
     Object.assign(last, { nodes, placements: placePods(scheduling, placementRequest(facts, going)) })
   return last.placements.filter(({ from }) => evicting.has(from))
+}
+
+/** Returns the pods of these nodes that fit nowhere yet, even in the place of their own placeholder, and for which Kobe makes room. */
+export function podsNeedingRoom(facts: RunFacts, going: readonly ClusterNode[]): TrimmedPod[] {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined || going.length === 0 || !makesRoom(facts)) return []
+  return placePods(scheduling, placementRequest(facts, going)).flatMap(({ needsRoom }) => needsRoom ?? [])
 }
 
 /** Returns the pods that must not be evicted, because they would fit on no node, or would preempt a pod that a budget or Service needs. */

@@ -16,8 +16,8 @@ import { differs, hasMachine, isCordonedInAdvance, isSelected, type RunFacts } f
 import type { Step } from '../state/step.ts'
 import { AUTOSCALER_GUARDS, unguardNode } from './guards.ts'
 
-/** The maximum number of Nodes that one reconcile writes to, which bounds the concurrent requests to the API server. */
-const WRITES_PER_PASS = 50
+/** The maximum number of Nodes or Jobs that one reconcile writes to, which bounds the concurrent requests to the API server. */
+export const WRITES_PER_PASS = 50
 
 /** Returns the write that gives the node this rotation label and the matching taint, or undefined if it already has both. */
 export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeWrite | undefined {

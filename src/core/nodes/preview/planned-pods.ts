@@ -29,7 +29,7 @@ export function withPods(
   const message = `${someOf(pods)}: no node would have room`
   return {
     ...node,
-    pods: own.map(({ from: _node, controllerUid: _controller, preemption: _victims, ...pod }) => pod),
+    pods: own.map(({ from: _node, controllerUid: _controller, preemption: _victims, needsRoom: _pod, ...pod }) => pod),
     findings: [
       ...(pods.length === 0 ? [] : [{ pods, blocks, message }]),
       ...own

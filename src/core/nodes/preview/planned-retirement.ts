@@ -22,6 +22,7 @@ import { isUnreachable, podsLeftOn } from '../limits/unreachable.ts'
 import type { ClusterNode } from '../model.ts'
 import type { PlannedMove, RolloutPlan } from '../state/cluster-insight.ts'
 import { isDue, isStaying } from '../state/command.ts'
+import { makesRoom } from '../state/make-room.ts'
 import { allOf, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
@@ -71,7 +72,9 @@ function roomRefusal(facts: RunFacts, chosen: readonly ClusterNode[]): Problem |
     if (first === undefined) return []
     return first.preemption ? describePreemption(first) : `${workload} fits on no staying node (${first.reason})`
   })
-  const advice = 'add nodes or change those pods; if an autoscaler adds nodes for Pending pods, use --allow-no-room'
+  const advice = makesRoom(facts)
+    ? 'change those pods, because they could not run on a new node outside of the chosen ones either'
+    : 'add nodes or change those pods; if an autoscaler adds nodes for Pending pods, use --make-room'
   return causes.length === 0
     ? undefined
     : { reason: NodeReason.NoRoom, message: `${someOf(causes, MAX_NAMED)}: ${advice}` }
@@ -89,6 +92,7 @@ function movesOf(facts: RunFacts, placements: readonly PodPlacement[]): PlannedM
       pods: own.length,
       to: [...new Set(own.flatMap(({ to }) => to ?? []))].sort(),
       unplaced: own.filter(({ to }) => to === undefined).length,
+      ...(own.some(({ needsRoom }) => needsRoom) && { needRoom: own.filter(({ needsRoom }) => needsRoom).length }),
     }))
     .sort((a, b) => b.unplaced - a.unplaced || a.workload.localeCompare(b.workload))
 }

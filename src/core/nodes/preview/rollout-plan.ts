@@ -49,6 +49,7 @@ import type { DrainedTogether } from './foreseen-gaps.ts'
 import { planNotes } from './plan-notes.ts'
 import { placementNotes, withPods } from './planned-pods.ts'
 import { withRetirement } from './planned-retirement.ts'
+import { roomNotes } from './planned-room.ts'
 import { foresee, workloadNotes } from './planned-workloads.ts'
 import { limitNotes, predictBatches, trialNotes } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
@@ -204,7 +205,8 @@ function* effectsOf(
   batches: readonly DrainedTogether[],
 ): Steps<Pick<PlannedBatches, 'notes' | 'gaps'>> {
   const foreseen = yield* foresee(facts, batches)
-  return { notes: [...(yield* workloadNotes(facts, batches, foreseen)), ...limitNotes(batches)], gaps: foreseen.gaps }
+  const notes = [...roomNotes(facts, batches), ...(yield* workloadNotes(facts, batches, foreseen))]
+  return { notes: [...notes, ...limitNotes(batches)], gaps: foreseen.gaps }
 }
 
 function* scaleBatches(facts: RunFacts, pace: Pace): Steps<PlannedBatches> {

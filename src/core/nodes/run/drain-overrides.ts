@@ -46,6 +46,7 @@ export function successorWait(facts: RunFacts): SuccessorWait {
     first: uidsOf(first),
     last: uidsOf(last),
     trial: pendingTrial(facts)?.metadata.uid,
+    reserved: facts.observed.placeholders && new Set(facts.observed.placeholders.keys()),
     until: isStored || awaitsSuccessors(facts) ? Number.POSITIVE_INFINITY : momentOf(successorsReadyAt, 0),
   }
 }

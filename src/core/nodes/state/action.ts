@@ -17,6 +17,7 @@ import type { PodRef } from '../../drain/pod.ts'
 import type { HookJob } from '../hook-facts.ts'
 import type { ClusterFacts, Freeze, NodeFacts, RotationLabel } from '../model.ts'
 import type { MachineFailure, NewMachine, Settings } from '../provider-facts.ts'
+import type { PlaceholderJob } from '../room-facts.ts'
 
 interface OfNode {
   readonly node: string
@@ -98,6 +99,12 @@ export type NodeAction =
       readonly changesNothing: boolean
     }
   | { readonly kind: 'DeleteJob'; readonly metadata: NonNullable<HookJob['metadata']> }
+  /** Creates a placeholder's Job, moves its deadline, or deletes it. Its name or its UID makes each of these idempotent. */
+  | ({ readonly kind: 'WritePlaceholder' } & (
+      | { readonly change: 'Create'; readonly job: Draft<Job> }
+      | { readonly change: 'Extend'; readonly job: PlaceholderJob; readonly deadlineSeconds: number }
+      | { readonly change: 'Delete'; readonly job: PlaceholderJob }
+    ))
   | ({ readonly kind: 'StopMachine' } & OfMachine)
   /** Reboots the machine in place, if it still has this boot ID. */
   | ({ readonly kind: 'RebootMachine'; readonly bootId: string; readonly ignoreLocks?: boolean } & OfMachine)

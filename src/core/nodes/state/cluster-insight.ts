@@ -189,6 +189,8 @@ export interface PlannedMove {
   readonly to: readonly string[]
   /** The number of pods for which no node could be predicted. */
   readonly unplaced: number
+  /** How many of those go to nodes that an autoscaler adds for Kobe's placeholders. */
+  readonly needRoom?: number
 }
 
 export interface ForeseenGap {

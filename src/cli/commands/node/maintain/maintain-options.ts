@@ -1,6 +1,7 @@
 /** The options of `kobe node maintain`. */
 
 import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
+import { DEFAULT_ROOM } from '../../../../api/v1alpha1/make-room.ts'
 import { DEFAULT_JOB_TIMEOUT } from '../../../../api/v1alpha1/managed-cluster.ts'
 import type { OptionDefinition } from '../../../define-command.ts'
 import { ALLOW_TAINT_OPTION, OVERRIDE_OPTIONS } from '../../../nodes/override-options.ts'
@@ -100,6 +101,20 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   {
     flags: '--load-balancer-delay <duration>',
     description: 'minimum time between the cordon and the command, as in drain.loadBalancerDelay',
+  },
+  {
+    flags: '--make-room',
+    description:
+      'if pods fit on no other node, have an autoscaler add nodes for placeholder pods before any is evicted',
+  },
+  { flags: '--no-make-room', description: "with --resume: turn off the run's --make-room" },
+  {
+    flags: '--room-namespace <name>',
+    description: `with --make-room: the namespace of the placeholders (default: ${DEFAULT_ROOM.namespace})`,
+  },
+  {
+    flags: '--room-image <image>',
+    description: `with --make-room: the image of the placeholders (default: ${DEFAULT_ROOM.image})`,
   },
   {
     flags: '--report <file>',

@@ -12,9 +12,11 @@ import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
+import type { Right } from '../../../../core/doctor/rights.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
 import { nodesByName } from '../../../../core/maintain/node-changes.ts'
-import { describeRight, RUN_RIGHTS } from '../../../../core/maintain/rights.ts'
+import { roomOf } from '../../../../core/maintain/record.ts'
+import { describeRight, RUN_RIGHTS, roomRights } from '../../../../core/maintain/rights.ts'
 import { untouchableNodes, valuesOf } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import { systemClock as clock } from '../../../../kube/clock.ts'
@@ -75,7 +77,7 @@ export async function runRequest(
   signal.addEventListener('abort', () => lock.wasAcquired || closing.abort(), { once: true })
   if (isText(context)) output.line(describeCluster(cluster))
   try {
-    await requireRights(session)
+    await requireRights(session, RUN_RIGHTS)
     if (request.mode !== 'start' && !request.isDryRun) await takeLock(session)
     const stored = await readRun(cluster.client)
     refuseOtherCommand(request, stored)
@@ -99,8 +101,8 @@ function clusterVariables({ files, mayUsePod }: ClusterChoice, { context }: User
   return usesPod ? {} : { KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: context }
 }
 
-async function requireRights({ cluster, context: { signal } }: Session): Promise<void> {
-  const denied = await deniedRights(cluster.client, RUN_RIGHTS, { signal })
+async function requireRights({ cluster, context: { signal } }: Session, rights: readonly Right[]): Promise<void> {
+  const denied = await deniedRights(cluster.client, rights, { signal })
   if (denied.length === 0) return
   throw new UserError(`the user of context ${cluster.context} lacks ${plural(denied.length, 'right')}`, {
     why: `it may not ${denied.map(describeRight).join(', ')}`,
@@ -114,6 +116,7 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
   const { context, request, cluster, lock } = session
   const nodes = await listNodes(cluster.client)
   const record = request.mode === 'start' ? newRecord(request, stored, nodes) : recordToResume(request, stored, nodes)
+  await requireRights(session, roomRights(roomOf(record.options)))
   const store = new RunStore(cluster.client, lock, record, stored)
   const checks = new RunChecks(session, record.options, clusterVariables(choice, cluster))
   const ending = new AbortController()

@@ -1,6 +1,7 @@
 /** Reads the command line of `kobe node maintain` or `kobe node retire`. */
 
 import { parseDuration } from '../../../../api/duration.ts'
+import { DNS_LABEL } from '../../../../api/field.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { splitWords } from '../../../../base/split-words.ts'
 import type { RunCheck } from '../../../../core/maintain/checks.ts'
@@ -89,6 +90,14 @@ function refuseContradictions(input: CommandInput): void {
     )
   if (options.recoveryTimeout && !options.nextIf)
     throw usageError('--recovery-timeout has no effect without --next-if', 'remove it, or add a check')
+  const ofRoom = firstGiven(input, ['roomNamespace', 'roomImage', 'roomWindow'])
+  if (ofRoom && !options.makeRoom && !options.resume)
+    throw usageError(`${flagOf(ofRoom)} has no effect without --make-room`, 'remove it, or add that option')
+  if (options.roomWindow && options.replace)
+    throw usageError(
+      '--room-window has no effect with --replace, which makes room for one batch at a time',
+      'remove it',
+    )
   const both = listOption(input, 'retry').find((node) => listOption(input, 'assumeDone').includes(node))
   if (both !== undefined) throw usageError(`--retry and --assume-done both name ${both}`, 'remove one of them')
 }
@@ -140,6 +149,20 @@ function countChecks(input: CommandInput): RunOptions['checks'] {
     '--next-if': listOption(input, 'nextIf').length,
   }
   return Object.values(counts).some(Boolean) || input.options.withoutChecks ? counts : undefined
+}
+
+function roomOptionsOf(input: CommandInput): Partial<RunOptions> {
+  const roomNamespace = stringOption(input, 'roomNamespace')
+  const window = stringOption(input, 'roomWindow')
+  if (roomNamespace !== undefined && !new RegExp(DNS_LABEL).test(roomNamespace))
+    throw usageError(`--room-namespace does not accept ${roomNamespace}`, 'pass the name of a namespace')
+  if (window !== undefined && !/^[1-9]\d{0,3}$/.test(window))
+    throw usageError(`--room-window does not accept ${window}`, 'pass a number of nodes from 1 on')
+  return omitUndefined({
+    roomNamespace,
+    roomImage: stringOption(input, 'roomImage'),
+    roomWindow: window === undefined ? undefined : Number(window),
+  })
 }
 
 export function parseRetirement(input: CommandInput): MaintainRequest {
@@ -200,6 +223,8 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       loadBalancerDelay: durationOrZero(input, 'loadBalancerDelay'),
       reboots: flag('reboots'),
       force: flag('force'),
+      makeRoom: flag('makeRoom'),
+      ...roomOptionsOf(input),
       allowUnreadyWorkers: flag('allowUnreadyWorkers'),
     }),
   }

@@ -65,8 +65,12 @@ const MAX_MOVES = 50
 
 function printMoves({ output, format }: Session['context'], moves: RolloutPlan['moves'] = []): void {
   const shown = format === 'wide' ? moves : moves.slice(0, MAX_MOVES)
-  const placeOf = ({ to, unplaced }: PlannedMove): string =>
-    [someOf(to, format === 'wide' ? to.length : undefined), unplaced > 0 && `${unplaced} without a known place`]
+  const placeOf = ({ to, unplaced, needRoom = 0 }: PlannedMove): string =>
+    [
+      someOf(to, format === 'wide' ? to.length : undefined),
+      needRoom > 0 && `${needRoom} to new nodes`,
+      unplaced > needRoom && `${unplaced - needRoom} without a known place`,
+    ]
       .filter(Boolean)
       .join('; ')
   if (shown.length === 0) return

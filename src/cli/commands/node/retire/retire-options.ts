@@ -43,5 +43,10 @@ export const RETIRE_OPTIONS: readonly OptionDefinition[] = [
     flags: '--replace',
     description: "after each node's command, wait for a new node to join, such as one from a scaling group",
   },
+  {
+    flags: '--room-window <nodes>',
+    description:
+      'with --make-room: for how many nodes room is made at a time (default: 10% of the chosen nodes, and at least 2)',
+  },
   ...MAINTAIN_OPTIONS.filter((option) => !ONLY_FOR_MAINTAIN.has(nameOf(option))).map(adapted),
 ]

@@ -23,6 +23,7 @@ import { openBudgetsWith } from '../closed-budgets.ts'
 import { daemonsWith } from '../daemons.ts'
 import { newVictims } from '../evicted-pods.ts'
 import { awaitsSuccessors } from '../index.ts'
+import { missingRoom } from '../kept-for-room.ts'
 import { keptForProof } from '../proof/kept-pods.ts'
 import { soakEndsAt, soakProblem } from '../proof/proof.ts'
 import { withServiceSoak } from '../proof/service-soak.ts'
@@ -166,10 +167,11 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
 }
 
 /**
- * Returns true if Deployment restarts must wait until the targets have shown that they can run pods. A restart could
- * otherwise move a single replica to an untested node, because Kobe cannot hold back a rolling update once it has begun.
+ * Returns true if Deployment restarts must wait until the targets exist and have shown that they can run pods. A restart
+ * could otherwise move a single replica to an untested node, because Kobe cannot hold back a rolling update once it has begun.
  */
-const awaitsTrial = (facts: RunFacts): boolean => dueTrialProblem(facts) !== undefined || keptForProof(facts).length > 0
+export const awaitsTrial = (facts: RunFacts): boolean =>
+  (missingRoom(facts) ?? dueTrialProblem(facts)) !== undefined || keptForProof(facts).length > 0
 
 function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
   const waits = (evicts || batch.awaitsSuccessors) && awaitsSuccessors(facts)

@@ -1,0 +1,54 @@
+/** Keeps all pods of a batch on their nodes until the room that Kobe has asked an autoscaler for exists. */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { someOf } from '../../../base/some-of.ts'
+import { occupiesNode } from '../../drain/filters.ts'
+import { podName } from '../../drain/pod.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { podsNeedingRoom } from '../limits/room.ts'
+import type { Placeholder } from '../room-facts.ts'
+import { makesRoom, unboundPlaceholders } from '../state/make-room.ts'
+import type { Problem } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import type { Kept } from './eviction-rules.ts'
+import { leavingNodes, podsOn } from './workloads.ts'
+
+/** Returns the pods of the batch that fit nowhere yet. */
+export const lackingRoom = memoize((facts: RunFacts): TrimmedPod[] =>
+  podsNeedingRoom(facts, [...leavingNodes(facts).values()]),
+)
+
+/** Returns why no pod may move yet. Room that a pod leaves or is given could otherwise go to a placeholder that waits for a node. */
+export function missingRoom(facts: RunFacts): Problem | undefined {
+  if (!makesRoom(facts) || leavingNodes(facts).size === 0) return undefined
+  const { placeholders, placeholderError, autoscalerEvent, scheduling } = facts.observed
+  const unbound = new Map(unboundPlaceholders(facts.observed))
+  if (placeholders !== undefined && unbound.size + lackingRoom(facts).length === 0) return undefined
+  const waiting =
+    unbound.size === 0 ? lackingRoom(facts) : scheduling?.pods.filter((pod) => unbound.has(pod.metadata.uid))
+  const cause = placeholderError?.message ?? autoscalerEvent ?? describeWait(facts, [...unbound.values()])
+  const subject = waiting?.length ? `room for ${someOf(waiting.map(podName))}` : 'the room'
+  return { reason: NodeReason.RoomPending, message: `no pod moves until ${subject} exists (${cause})` }
+}
+
+function describeWait(facts: RunFacts, unbound: readonly Placeholder[]): string {
+  const [failure] = unbound.flatMap(({ pod }) => (pod && schedulingFailureOf(pod)) ?? [])
+  if (failure !== undefined) return `no autoscaler has answered, and the scheduler reports: ${failure}`
+  const isMisplaced = lackingRoom(facts).some(
+    ({ metadata }) => facts.observed.placeholders?.get(metadata.uid)?.pod?.spec?.nodeName,
+  )
+  return isMisplaced && unbound.length === 0
+    ? 'the pod would not fit on the node that its placeholder has got'
+    : 'the placeholders are being created'
+}
+
+export function keptForRoom(facts: RunFacts): Kept[] {
+  const problem = missingRoom(facts)
+  if (problem === undefined) return []
+  return [...leavingNodes(facts).keys()]
+    .flatMap((name) => podsOn(facts, name))
+    .filter(occupiesNode)
+    .map((pod) => ({ pod, problem }))
+}

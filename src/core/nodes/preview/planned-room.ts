@@ -1,0 +1,30 @@
+/** Tells in a dry-run plan how much room the operation will ask an autoscaler for. */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../base/plural.ts'
+import { requestsOf } from '../../placement/requests.ts'
+import type { Note } from '../../plan.ts'
+import { windowSize } from '../run/make-room.ts'
+import { makesRoom } from '../state/make-room.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { note } from '../state/step.ts'
+import type { DrainedTogether } from './foreseen-gaps.ts'
+
+const GIB = 2 ** 30
+
+function describeSize(pods: readonly TrimmedPod[]): string {
+  const total = (resource: string): number => pods.reduce((sum, pod) => sum + (requestsOf(pod).get(resource) ?? 0), 0)
+  const gibibytes = Math.ceil((total('memory') / GIB) * 10) / 10
+  return `${total('cpu') / 1000} CPU and ${gibibytes} GiB of memory`
+}
+
+export function roomNotes(facts: RunFacts, batches: readonly DrainedTogether[]): Note[] {
+  if (facts.spec.drain.makeRoom === undefined || facts.profile.launchesMachines || batches.length === 0) return []
+  if (!makesRoom(facts))
+    return [note(NodeReason.NoRoom, 'no room is made, because the drain is forced after its timeout', 'Warning')]
+  const pods = [...new Set(batches.flatMap(({ placements }) => placements.flatMap(({ needsRoom }) => needsRoom ?? [])))]
+  const size = windowSize(facts, Math.max(...batches.map(({ members }) => members.length)))
+  const message = `Kobe will ask the autoscaler for room for ${plural(pods.length, 'pod')}, with ${describeSize(pods)}, for ${plural(size, 'node')} at a time`
+  return pods.length === 0 ? [] : [note(NodeReason.RoomPending, message)]
+}
