@@ -173,6 +173,9 @@ export const AVAILABILITY_FIELDS = {
       LIMIT,
     ),
   ),
+  noNodeCame: optional(
+    flag('With `allowNoRoom`, whether Kobe has waited in vain for an autoscaler, and so does not wait for one again.'),
+  ),
   interrupted: optional(
     keyedList(
       'Pods whose work a drain cuts short: running pods of Jobs, and pods without a controller.',
@@ -224,7 +227,12 @@ export const BATCH_FIELDS = {
     }),
   ),
   soakSeconds: optional(
-    count("Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`."),
+    count(
+      "Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`, or for an autoscaler.",
+    ),
+  ),
+  awaitsNodeSince: optional(
+    timestamp('With `allowNoRoom`, since when the drains have kept pods in the hope that an autoscaler adds a node.'),
   ),
   movedClaims: optional(
     list(

@@ -8,7 +8,11 @@ export const OverridesSchema = object(
     acceptDamage: optional(
       flag('Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.'),
     ),
-    allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
+    allowNoRoom: optional(
+      flag(
+        'Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.',
+      ),
+    ),
     allowPendingPods: optional(
       flag(
         'Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.',

@@ -5034,7 +5034,7 @@ export interface Operations {
          */
         acceptDamage?: boolean
         /**
-         * Evict pods even if they fit on no node.
+         * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
          */
         allowNoRoom?: boolean
         /**
@@ -6097,7 +6097,7 @@ export interface Operations {
          */
         acceptDamage?: boolean
         /**
-         * Evict pods even if they fit on no node.
+         * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
          */
         allowNoRoom?: boolean
         /**
@@ -6667,7 +6667,7 @@ export interface Operations {
          */
         acceptDamage?: boolean
         /**
-         * Evict pods even if they fit on no node.
+         * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
          */
         allowNoRoom?: boolean
         /**
@@ -6772,7 +6772,7 @@ export interface Operations {
          */
         acceptDamage?: boolean
         /**
-         * Evict pods even if they fit on no node.
+         * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
          */
         allowNoRoom?: boolean
         /**
@@ -8308,7 +8308,7 @@ export interface Operations {
            */
           acceptDamage?: boolean
           /**
-           * Evict pods even if they fit on no node.
+           * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
            */
           allowNoRoom?: boolean
           /**
@@ -8479,7 +8479,7 @@ export interface Operations {
          */
         acceptDamage?: boolean
         /**
-         * Evict pods even if they fit on no node.
+         * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
          */
         allowNoRoom?: boolean
         /**
@@ -9060,7 +9060,7 @@ export interface Operations {
          */
         acceptDamage?: boolean
         /**
-         * Evict pods even if they fit on no node.
+         * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
          */
         allowNoRoom?: boolean
         /**
@@ -9616,7 +9616,7 @@ export interface Operations {
          */
         acceptDamage?: boolean
         /**
-         * Evict pods even if they fit on no node.
+         * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
          */
         allowNoRoom?: boolean
         /**
@@ -10170,7 +10170,7 @@ export interface Operations {
            */
           acceptDamage?: boolean
           /**
-           * Evict pods even if they fit on no node.
+           * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
            */
           allowNoRoom?: boolean
           /**
@@ -10752,7 +10752,7 @@ export interface Operations {
            */
           acceptDamage?: boolean
           /**
-           * Evict pods even if they fit on no node.
+           * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
            */
           allowNoRoom?: boolean
           /**
@@ -11444,7 +11444,7 @@ export interface Operations {
          */
         acceptDamage?: boolean
         /**
-         * Evict pods even if they fit on no node.
+         * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
          */
         allowNoRoom?: boolean
         /**
@@ -13114,7 +13114,7 @@ export interface Operations {
            */
           acceptDamage?: boolean
           /**
-           * Evict pods even if they fit on no node.
+           * Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
            */
           allowNoRoom?: boolean
           /**

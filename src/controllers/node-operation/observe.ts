@@ -3,6 +3,7 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { waitingForNodes } from '../../core/nodes/availability/kept-for-room.ts'
 import { optedInWorkloads } from '../../core/nodes/availability/start-first.ts'
 import type { ClusterFacts, NodesObserved } from '../../core/nodes/model.ts'
 import type { RoomFacts } from '../../core/nodes/room-facts.ts'
@@ -10,7 +11,6 @@ import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { fleetFacts } from '../../core/nodes/schedule/waves.ts'
 import { freezesFor } from '../../core/nodes/state/freeze.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
-import { unboundPlaceholders } from '../../core/nodes/state/make-room.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { profileOf } from '../../core/nodes/state/profile.ts'
 import { runFacts } from '../../core/nodes/state/run-facts.ts'
@@ -142,11 +142,10 @@ async function withDrains(
   const observed = { ...facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] }
   const run = runFacts(observed, lock, clock.now())
   const refusedRestarts = await tryRestarts(session.client, optedInWorkloads(run), clock.now())
-  const waiting = unboundPlaceholders(run.observed).flatMap(([, { job, pod = job }]) => pod ?? [])
   return {
     ...facts,
     refusedRestarts,
-    autoscalerEvent: await autoscalerEventOf(session.client, waiting),
+    autoscalerEvent: await autoscalerEventOf(session.client, waitingForNodes(run)),
     members: await drains.observe({ ...observed, refusedRestarts, session }, goingDown),
   }
 }

@@ -128,7 +128,7 @@ function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: stri
     ]
   })
   if (entries.length === 0 || record.lastBatch === undefined) return undefined
-  const clocks = { startedAt, drainStartedAt: undefined, successorsReadyAt: undefined }
+  const clocks = { startedAt, drainStartedAt: undefined, successorsReadyAt: undefined, awaitsNodeSince: undefined }
   return omitUndefined<Batch>({ ...batch, ...clocks, group: record.lastBatch.group, nodes: entries })
 }
 

@@ -1856,11 +1856,15 @@ spec:
                             - pod
                             - workload
                         soakSeconds:
-                          description: Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`.
+                          description: Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`, or for an autoscaler.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
                           type: integer
+                        awaitsNodeSince:
+                          description: With `allowNoRoom`, since when the drains have kept pods in the hope that an autoscaler adds a node.
+                          format: date-time
+                          type: string
                         movedClaims:
                           description: Volume claims of Ready pods on the nodes being replaced. After evicting such a pod, Kobe waits until a Ready pod uses the claim again.
                           x-kubernetes-list-type: atomic
@@ -2434,6 +2438,9 @@ spec:
                           - uid
                           - name
                           - seconds
+                    noNodeCame:
+                      description: With `allowNoRoom`, whether Kobe has waited in vain for an autoscaler, and so does not wait for one again.
+                      type: boolean
                     interrupted:
                       description: "Pods whose work a drain cuts short: running pods of Jobs, and pods without a controller."
                       x-kubernetes-list-type: map

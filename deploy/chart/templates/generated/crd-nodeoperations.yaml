@@ -126,7 +126,7 @@ spec:
                       description: Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
                       type: boolean
                     allowNoRoom:
-                      description: Evict pods even if they fit on no node.
+                      description: Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
                       type: boolean
                     allowPendingPods:
                       description: Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.

@@ -38,7 +38,8 @@
  *
  * - A forced drain cordons despite floors, and skips rule 4 and the soak.
  * - Repairs and rollbacks go ahead even if an earlier operation has left workloads with too few Ready pods.
- * - `allowNoRoom` clears `facts.requires.room`, so an Unschedulable successor is not waited for.
+ * - `allowNoRoom` clears `facts.requires.room`, so an Unschedulable successor is waited for only as long as an
+ *   autoscaler may still add a node (`records/autoscaler-wait.ts`).
  * - `allowPendingPods` clears all of `facts.requires`. A Failing successor is not waited for either, and the wait for
  *   recovery, the floors, and rules 1, 3, 6 and 7 are off.
  * - The plain drain of `kobe node drill` also clears `facts.requires` and skips all of the rules, so that the drill shows

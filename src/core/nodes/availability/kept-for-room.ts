@@ -8,10 +8,11 @@ import { occupiesNode } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { podsNeedingRoom } from '../limits/room.ts'
-import type { Placeholder } from '../room-facts.ts'
-import { makesRoom, unboundPlaceholders } from '../state/make-room.ts'
+import type { Placeholder, PlaceholderJob } from '../room-facts.ts'
+import { awaitsAutoscaler, makesRoom, unboundPlaceholders } from '../state/make-room.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { displacedPods } from './evicted-pods.ts'
 import type { Kept } from './eviction-rules.ts'
 import { leavingNodes, podsOn } from './workloads.ts'
 
@@ -52,3 +53,9 @@ export function keptForRoom(facts: RunFacts): Kept[] {
     .filter(occupiesNode)
     .map((pod) => ({ pod, problem }))
 }
+
+/** Returns the pods that wait for an autoscaler, and the Jobs of placeholders that have no pod. Their Events say why they wait. */
+export const waitingForNodes = (facts: RunFacts): Pick<PlaceholderJob, 'metadata'>[] => [
+  ...unboundPlaceholders(facts.observed).flatMap(([, { job, pod = job }]) => pod ?? []),
+  ...(awaitsAutoscaler(facts) ? displacedPods(facts).filter(schedulingFailureOf) : []),
+]

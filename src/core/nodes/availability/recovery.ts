@@ -46,7 +46,7 @@ export function pendingProblem(facts: RunFacts, waiting: readonly TrimmedPod[] =
   const pods = displacedPods(facts).filter((pod) => podState(facts, pod).excuse === undefined && !waiting.includes(pod))
   if (pods.length === 0) return undefined
   const [why = 'the scheduler has not placed them yet'] = pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])
-  const message = `evicted pods have no node: ${someOf(pods.map(podName))} (${why})`
+  const message = `evicted pods have no node: ${someOf(pods.map(podName))} (${facts.observed.autoscalerEvent ?? why})`
   return { reason: NodeReason.PodsPending, message, since: oldest(pods.map((pod) => healthOfPod(facts, pod))) }
 }
 

@@ -14,6 +14,7 @@ import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.t
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { budgetName } from '../../drain/budgets.ts'
 import { lastingClaimsOf, podName, toleratesCordon } from '../../drain/pod.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { placeAdditionalPod } from '../../placement/place-pods.ts'
 import { hasRuleByZone } from '../../placement/placeholder-place.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
@@ -22,7 +23,7 @@ import { placementRequest } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { Placeholder } from '../room-facts.ts'
 import type { NodeAction } from '../state/action.ts'
-import { makesRoom, mayGetNewNode } from '../state/make-room.ts'
+import { awaitsAutoscaler, makesRoom, mayGetNewNode } from '../state/make-room.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import { fullQuota } from './refusals/quotas.ts'
@@ -113,8 +114,9 @@ function roomObstacle(facts: RunFacts, pod: TrimmedPod, nodes: readonly string[]
   return verdict === 'DoesNotFit' ? `no other node has room for a second pod (${reason})` : undefined
 }
 
-/** Returns true if a second pod may count on a node that does not exist yet. During a batch, its placeholder shows the room instead. */
-const expectsRoom = (facts: RunFacts): boolean => makesRoom(facts) && facts.batch === undefined
+/** Returns true if a second pod may count on a node that does not exist yet. During a batch, a placeholder shows the room instead. */
+const expectsRoom = (facts: RunFacts): boolean =>
+  makesRoom(facts) ? facts.batch === undefined : awaitsAutoscaler(facts)
 
 const recordOf = ({ batch }: RunFacts, { uid }: Workload): StartFirst | undefined =>
   batch?.startedFirst?.find((one) => one.uid === uid)
@@ -132,7 +134,10 @@ function isRollingOut({ object: { metadata, status = {} } }: DeploymentWorkload)
  * generations further and lacks the restart annotation, a tool such as Argo CD has reverted it.
  */
 function whyAbandoned(facts: RunFacts, workload: DeploymentWorkload, record: StartFirst): string | undefined {
-  if (isRestarted(workload, record)) return undefined
+  if (isRestarted(workload, record))
+    return facts.lock.noNodeCame && workload.pods.some(schedulingFailureOf)
+      ? 'no node has come for its new pod'
+      : undefined
   if ((workload.object.metadata.generation ?? 0) < record.generation + 2)
     return specObstacle(workload) ?? facts.observed.refusedRestarts?.get(workload.uid)
   return isRollingOut(workload) ? undefined : 'something else has reverted its restart'

@@ -14,6 +14,7 @@ import { someOf } from '../../../base/some-of.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
 import { judgePod } from '../../placement/pending-pods.ts'
+import { awaitsAutoscaler, mayGetNewNode } from '../state/make-room.ts'
 import type { Problem } from '../state/problem.ts'
 import { drainStart, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { letsPodsWait } from '../state/surge.ts'
@@ -189,7 +190,8 @@ function isAwaited(facts: RunFacts, pod: TrimmedPod): boolean {
   if (kind === 'Failing') return facts.requires.readyPods
   if (!isDisplaced) return true
   if (excuse !== undefined && excuse !== 'Churn') return false
-  return kind === 'Pending' || (facts.requires.room && !waitsForBatch(facts, pod))
+  if (kind === 'Pending' || (awaitsAutoscaler(facts) && mayGetNewNode(facts, pod))) return true
+  return facts.requires.room && !waitsForBatch(facts, pod)
 }
 
 /** Returns true if the pod fits on no node now, but would fit on a node of the batch. */
@@ -225,7 +227,10 @@ export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   for (const pod of unready) {
     const state = podState(facts, pod)
     if (state.kind === 'Unschedulable')
-      return { reason: NodeReason.PodsPending, message: `${podName(pod)} has no node: ${state.message}` }
+      return {
+        reason: NodeReason.PodsPending,
+        message: `${podName(pod)} has no node: ${facts.observed.autoscalerEvent ?? state.message}`,
+      }
     if (state.kind === 'Failing')
       return {
         reason: NodeReason.PodsFailing,

@@ -21,6 +21,7 @@ import { podsWithoutRoom } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { ForeseenGap } from '../state/cluster-insight.ts'
 import { allowsSurge } from '../state/ledger.ts'
+import { waitsForNewNodes } from '../state/make-room.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
 
@@ -65,6 +66,10 @@ function despiteOptIn(gap: ForeseenGap | undefined, obstacle: string | undefined
 
 const hasNoOtherNode = ({ verdict }: PodPlacement): boolean => verdict === 'Waits' || verdict === 'DoesNotFit'
 
+/** Returns true if the pod stays without a node while its siblings are evicted. A retirement keeps them until a node has come. */
+const isDownForLong = (facts: RunFacts, placement: PodPlacement): boolean =>
+  hasNoOtherNode(placement) && !waitsForNewNodes(facts)
+
 const PINNED: Cause = {
   cause: 'its pods fit on no other node',
   fix: 'make room for them, or let them run on other nodes',
@@ -73,7 +78,7 @@ const PINNED: Cause = {
 function lostMajority(facts: RunFacts, workload: Workload, own: readonly PodPlacement[]): ForeseenGap | undefined {
   const majority = majorityOf(facts, workload)
   const ready = majority && workloadHealth(facts, workload).ready.length
-  const isLost = ready > majority && ready - own.filter(hasNoOtherNode).length < majority
+  const isLost = ready > majority && ready - own.filter((one) => isDownForLong(facts, one)).length < majority
   return isLost ? { ...gapOf(workload.name, PINNED), loses: 'Majority' } : undefined
 }
 
@@ -104,7 +109,7 @@ function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly Po
   if (isKeptForGood(facts, workload)) return undefined
   if (workload.wanted === 1) return singleReplica(facts, workload, placements)
   if (ready.length === 1) return { cause: 'its other pods are not Ready', fix: 'repair them' }
-  if (placements.every(hasNoOtherNode)) return PINNED
+  if (placements.every((one) => isDownForLong(facts, one))) return PINNED
   const cause = `it is annotated ${Annotation.waitForReady}=false`
   return workload.optsOut ? { cause, fix: 'remove the annotation' } : undefined
 }

@@ -75,15 +75,22 @@ export const consequenceOf = ({ resource }: Unreadable): string => WITHOUT[resou
  * Returns the plan's notes on pods that fit nowhere or cannot be judged, on hostPath volumes whose node is unknown, and
  * on resources that could not be listed. `placements` are those of all batches, in order.
  */
-export function placementNotes(scheduling: SchedulingFacts | undefined, placements: readonly PodPlacement[]): Note[] {
+export function placementNotes(
+  scheduling: SchedulingFacts | undefined,
+  placements: readonly PodPlacement[],
+  getNewNodes = false,
+): Note[] {
   if (scheduling === undefined) return []
   const about = (reason: NodeReason, names: readonly string[], what: string, level: Note['level']): Note[] =>
     names.length === 0 ? [] : [note(reason, `${what}: ${someOf(names)}`, level)]
   const unknown = 'whether these pods fit is unknown, so the next batch waits until they are scheduled'
+  const unplaced = getNewNodes
+    ? 'these pods are down until an autoscaler has added a node'
+    : 'without a place at the end'
   const unlocated =
     'these hostPath volumes have no node affinity and no pod, so the node with their data is not protected'
   return [
-    ...about(NodeReason.NoRoom, podsWith(placements, 'DoesNotFit'), 'without a place at the end', 'Warning'),
+    ...about(NodeReason.NoRoom, podsWith(placements, 'DoesNotFit'), unplaced, getNewNodes ? 'Info' : 'Warning'),
     ...about(NodeReason.DrainPreview, podsWith(placements, 'Unknown'), unknown, 'Info'),
     ...about(NodeReason.LocalData, unlocatedVolumes(scheduling), unlocated, 'Warning'),
     ...scheduling.unreadable.map((unreadable) => {

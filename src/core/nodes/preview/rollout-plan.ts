@@ -35,6 +35,7 @@ import type {
 } from '../state/cluster-insight.ts'
 import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { notInService } from '../state/ledger.ts'
+import { waitsForNewNodes } from '../state/make-room.ts'
 import { allOf, missingData, type Problem } from '../state/problem.ts'
 import { profileOf } from '../state/profile.ts'
 import { restartReason } from '../state/restart.ts'
@@ -109,7 +110,9 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
         facts.observed,
         batches.flatMap(({ nodes }) => nodes.map(({ name }) => name)),
       ),
-      ...(batches.length + work.leftOut.length === 0 ? [] : placementNotes(observed.scheduling, placements)),
+      ...(batches.length + work.leftOut.length === 0
+        ? []
+        : placementNotes(observed.scheduling, placements, waitsForNewNodes(facts))),
     ],
   })
   return withRetirement(facts, plan, placements)

@@ -7,8 +7,10 @@ import type { PoolLabels } from '../../placement/placeholder-place.ts'
 import { mayRunOnNewNode } from '../../placement/placeholder-place.ts'
 import type { NodesObserved } from '../model.ts'
 import type { Placeholder, RoomFacts } from '../room-facts.ts'
+import { overridesOf } from './overrides.ts'
 import type { RunFacts } from './run-facts.ts'
 import { isForced } from './run-facts.ts'
+import { letsPodsWait } from './surge.ts'
 
 /**
  * Returns true if the operation creates placeholders. A rotation adds machines itself. A forced drain would use up its
@@ -16,6 +18,19 @@ import { isForced } from './run-facts.ts'
  */
 export const makesRoom = (facts: RunFacts): boolean =>
   facts.spec.drain.makeRoom !== undefined && !facts.profile.launchesMachines && !isForced(facts)
+
+/**
+ * Returns true if pods are evicted to wake an autoscaler, and the drain waits for the node that it adds. Where a pod
+ * can wait for its own node instead, the drain does that only until an autoscaler has once failed to answer.
+ */
+export const awaitsAutoscaler = (facts: RunFacts): boolean =>
+  overridesOf(facts.observed).allowNoRoom === true &&
+  facts.requires.readyPods &&
+  !isForced(facts) &&
+  (letsPodsWait(facts) ? !facts.lock.noNodeCame : facts.requires.room)
+
+/** Returns true if evicted pods have nowhere to go but to the nodes that an autoscaler adds, so that the run waits for those. */
+export const waitsForNewNodes = (facts: RunFacts): boolean => awaitsAutoscaler(facts) && !letsPodsWait(facts)
 
 export function oldPoolLabels({ observed }: RunFacts): PoolLabels {
   const { matchLabels = {}, zones } = observed.capabilities.oldPool ?? {}

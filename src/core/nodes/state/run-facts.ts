@@ -208,9 +208,15 @@ function daemonStopMs({ stoppingDaemons, terminateRequestedAt, stopRequestedAt }
   return Math.min(MAX_DAEMON_STOP_MS, end - momentOf(stoppingDaemons?.since, end))
 }
 
+/** How long a drain waits for an autoscaler, if its pods could wait for their own node instead. */
+export const AUTOSCALER_PATIENCE_MS = 300_000
+
+export const autoscalerWaitMs = ({ batch, now }: RunFacts): number =>
+  Math.min(AUTOSCALER_PATIENCE_MS, now - momentOf(batch?.awaitsNodeSince, now))
+
 /**
- * Returns when the batch times out: `nodeTimeout` after its start, plus the time for commands, soaks and DaemonSet pods
- * that stop. The operation's own `drainTimeout` is added too once the drain can begin, because a long one could otherwise never
+ * Returns when the batch times out: `nodeTimeout` after its start, plus the time for commands, soaks, an autoscaler and
+ * DaemonSet pods that stop. The operation's own `drainTimeout` is added too once the drain can begin, because a long one could otherwise never
  * expire.
  */
 export function batchDeadline(facts: RunFacts): number {
@@ -228,6 +234,7 @@ export function batchDeadline(facts: RunFacts): number {
     commandMs +
     daemonsMs +
     trialMs +
+    autoscalerWaitMs(facts) +
     soakSeconds * 1000 +
     (parseDuration(drainTimeout ?? '') ?? 0)
   )

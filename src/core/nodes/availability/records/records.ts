@@ -42,6 +42,7 @@ import {
   workloadNamed,
   workloadOfPod,
 } from '../workloads.ts'
+import { withAutoscalerWait } from './autoscaler-wait.ts'
 import { baselineOf, baselines, mayLosePod } from './baselines.ts'
 import { gapTotals } from './gap-totals.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
@@ -58,7 +59,10 @@ export function withRecords(facts: RunFacts, step: Step): Step {
   const { lock: updated, dueAt } =
     withVictims(facts) ??
     withNewTargets(facts) ??
-    withRecoveries(facts, withProof(facts, withServiceSoak(facts, currentRecords(facts, evicts))))
+    withRecoveries(
+      facts,
+      withProof(facts, withServiceSoak(facts, withAutoscalerWait(facts, currentRecords(facts, evicts)))),
+    )
   if (!sameStatus(lock, updated)) {
     // The step's own status write is postponed, so its notes are dropped. They would announce that write too early.
     const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
