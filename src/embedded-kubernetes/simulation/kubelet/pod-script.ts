@@ -37,16 +37,20 @@ export function scriptOf(pod: Pod, timings: Timings, strict = false): PodScript 
   })
 }
 
+const onlyPauses = ({ spec }: Pod): boolean =>
+  spec.containers.every(({ image = '', command }) => command === undefined && /(^|\/)pause(:|@|$)/.test(image))
+
 /**
  * Returns when and with which code the containers exit. If both `crash-after` and `run-for` are set, the earlier
- * applies. A pod whose `restartPolicy` is not Always exits even without an annotation.
+ * applies. A pod whose `restartPolicy` is not Always exits even without an annotation, unless it runs the pause image.
  */
 function endOf(pod: Pod, timings: Timings): PodScript['end'] {
   const code = Number(annotationOf(pod, POD_ANNOTATIONS.exitCode) ?? Number.NaN)
   const exitCode = (otherwise: number) => (Number.isInteger(code) && code >= 0 && code <= 255 ? code : otherwise)
   const crashAfter = durationMs(annotationOf(pod, POD_ANNOTATIONS.crashAfter))
   const runFor =
-    durationMs(annotationOf(pod, POD_ANNOTATIONS.runFor)) ?? (isLasting(pod) ? undefined : timings.runForMs)
+    durationMs(annotationOf(pod, POD_ANNOTATIONS.runFor)) ??
+    (isLasting(pod) || onlyPauses(pod) ? undefined : timings.runForMs)
   if (crashAfter !== undefined && crashAfter <= (runFor ?? crashAfter)) {
     return { afterMs: crashAfter, exitCode: exitCode(1) }
   }
