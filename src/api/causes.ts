@@ -82,6 +82,8 @@ const RETIREMENT_REMEDIES: Readonly<Record<string, string | undefined>> = {
   NoRoom: 'add a node or relax the constraints of the pods; if an autoscaler adds nodes, use --make-room',
   NodeSuspect: 'find out why pods do not work on the suspect node',
   NodeTimeout: 'remove what the node waits for, or raise --node-timeout',
+  OldPoolGrows:
+    'keep the old pool from growing, and retire its new nodes too with --abort and a new run; or accept them with --resume --allow-pool-growth',
   NoReplacement: 'find out why the scaling group adds no working node, or raise --node-timeout',
   DaemonSetsNotReady: undefined,
 }

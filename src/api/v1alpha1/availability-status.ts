@@ -231,9 +231,6 @@ export const BATCH_FIELDS = {
       "Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`, or for an autoscaler.",
     ),
   ),
-  awaitsNodeSince: optional(
-    timestamp('With `allowNoRoom`, since when the drains have kept pods in the hope that an autoscaler adds a node.'),
-  ),
   movedClaims: optional(
     list(
       'Volume claims of Ready pods on the nodes being replaced. After evicting such a pod, Kobe waits until a Ready pod uses the claim again.',

@@ -67,6 +67,9 @@ export const BatchSchema = object('The nodes that are being changed together.', 
   successorsReadyAt: optional(
     timestamp('When the wait for replacement pods ended and the drain timeout started again.'),
   ),
+  awaitsNodeSince: optional(
+    timestamp('With `allowNoRoom`, since when the drains have kept pods in the hope that an autoscaler adds a node.'),
+  ),
   ...BATCH_FIELDS,
   startedFirst: optional(StartedFirstSchema),
   outdated: optional(

@@ -123,6 +123,10 @@ export const NodeReason = {
   NoRoom: 'NoRoom',
   /** Kobe has asked an autoscaler for room with placeholders, and some of them have no node yet or were refused. */
   RoomPending: 'RoomPending',
+  /** A worker that somebody else has just added is not Ready yet. The operation does not wait for it. */
+  NodeJoining: 'NodeJoining',
+  /** A moved pod has landed on a new node of the pool that `kobe node retire` is emptying. */
+  OldPoolGrows: 'OldPoolGrows',
   /** The replacements of evicted pods have not been scheduled yet. */
   PodsPending: 'PodsPending',
   /** The replacements of evicted pods crash, or cannot start, on their new nodes. */

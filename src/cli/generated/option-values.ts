@@ -15,6 +15,7 @@ export interface OptionValues {
   readonly allowNewTarget?: boolean
   readonly allowNoRoom?: boolean
   readonly allowPendingPods?: boolean
+  readonly allowPoolGrowth?: boolean
   readonly allowRemovedApis?: boolean
   readonly allowTaint?: readonly string[]
   readonly allowUnreadyWorkers?: boolean

@@ -12,7 +12,7 @@ import { type Guard, type NodeWrite, releaseNode } from '../nodes/state/action.t
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
 import { suspectNode, suspicionOf } from '../nodes/state/suspect.ts'
 import { isFinished, type RunRecord } from './record.ts'
-import { giveBackRetired, markAsRetired, type RetirementChange } from './retired-nodes.ts'
+import { giveBackRetired, isRetired, markAsRetired, type RetirementChange } from './retired-nodes.ts'
 import { isSubjectOf } from './retirement-stage.ts'
 
 export interface RunEnd {
@@ -68,17 +68,27 @@ export function planRetiredMark(node: Node, end: RunEnd): RetirementChange | und
 }
 
 /**
- * Returns which guards (protection from autoscalers, exclusion from load balancers) to remove from the node, or
- * undefined for all. A retired node stays protected from autoscalers until the run is over for good, because an abort
- * may still need the node.
+ * Returns true if the node stays protected from autoscalers. A retired node does until the run is over for good, because
+ * an abort may still need it, and after `--make-room` until it is given back. A suspect node does while it is suspect.
  */
-function guardsToRemove({ node, facts }: ObservedNode, end: RunEnd): readonly Guard[] | undefined {
+function staysProtected(node: Node, end: RunEnd): boolean {
+  const { record, isFinal, givesBack } = end
+  if (staysRetired(node, end)) return !isFinal || record?.options.makeRoom === true
+  if (isRetired(node)) return !givesBack?.has(node.metadata.name)
+  return !isFinal && suspicionOf(node, MAINTENANCE_OWNER) === 'Cordoned'
+}
+
+/** Returns which guards (protection from autoscalers, exclusion from load balancers) to remove from the node. */
+function guardsToRemove({ node, facts }: ObservedNode, end: RunEnd): readonly Guard[] {
   const { record, isFinal } = end
-  if (staysRetired(node, end)) return isFinal ? AUTOSCALER_GUARDS : []
   if (record?.options.retirement && !isFinal && staysCordoned(node, record)) return []
   // A node whose DaemonSets or checks have failed stays out of the load balancers until the run that caused it is over.
   const isOfRun = record?.commands.has(facts.name) || awaitsNodeChecks(facts)
-  return facts.guards?.excludedFor && !(isFinal && isOfRun) ? AUTOSCALER_GUARDS : undefined
+  const staysExcluded = staysRetired(node, end) || (facts.guards?.excludedFor && !(isFinal && isOfRun))
+  return [
+    ...(staysExcluded ? [] : (['loadBalancers'] as const)),
+    ...(staysProtected(node, end) ? [] : AUTOSCALER_GUARDS),
+  ]
 }
 
 export function planRelease(observed: ObservedNode, end: RunEnd): NodeWrite[] {

@@ -54,6 +54,7 @@ export interface RunOptions {
   readonly roomNamespace?: string
   readonly roomImage?: string
   readonly roomWindow?: number
+  readonly allowPoolGrowth?: boolean
   readonly force?: boolean
   readonly allowUnreadyWorkers?: boolean
   readonly maxUnavailable?: number | string
@@ -151,9 +152,10 @@ export function wayOfRun({ retirement, drill }: RunOptions): CommandLineWay {
 export const roomOf = ({ makeRoom, roomNamespace, roomImage }: RunOptions): MakeRoom | undefined =>
   makeRoom ? { namespace: roomNamespace ?? DEFAULT_ROOM.namespace, image: roomImage ?? DEFAULT_ROOM.image } : undefined
 
-/** Returns the labels and zones of the pool that a retirement empties for good, unless the user has named single nodes. */
+/** Returns the labels and zones of the pool that a retirement empties for good, unless the user has named single nodes or lets it grow. */
 export function oldPoolOf({ options, selection: { selector } }: RunRecord): Capabilities['oldPool'] {
-  return options.retirement?.replaces === false && selector?.names === undefined ? selector : undefined
+  const isForGood = options.retirement?.replaces === false && !options.allowPoolGrowth
+  return isForGood && selector?.names === undefined ? selector : undefined
 }
 
 export const isFinished = (command: CommandRecord | undefined): boolean => command?.finalBootId !== undefined

@@ -44,6 +44,11 @@ interface Account {
   readonly groups: readonly string[]
 }
 
+interface DeniedRight extends Right {
+  /** The authorizer's reason. RBAC gives none, so it tells of a rule that no role can lift. */
+  readonly reason: string | undefined
+}
+
 interface ReviewOptions {
   readonly account?: Account | undefined
   readonly signal: AbortSignal
@@ -74,17 +79,20 @@ export async function deniedRights(
   client: KubeClient,
   rights: readonly Right[],
   { account, signal }: ReviewOptions,
-): Promise<Right[]> {
+): Promise<DeniedRight[]> {
   const path = `/apis/authorization.k8s.io/v1/${account ? '' : 'self'}subjectaccessreviews`
   const kind = { apiVersion: 'authorization.k8s.io/v1', kind: `${account ? '' : 'Self'}SubjectAccessReview` }
   const waiting = rights.values()
-  const allowed = new Set<Right>()
+  const statuses = new Map<Right, { readonly allowed?: boolean; readonly reason?: string } | undefined>()
   const ask = async (): Promise<void> => {
     for (const right of waiting) {
       const review = await client.raw('POST', path, { ...kind, spec: { ...account, ...right.access } }, { signal })
-      if ((review as { status?: { allowed?: boolean } }).status?.allowed) allowed.add(right)
+      statuses.set(right, (review as { status?: object }).status)
     }
   }
   await Promise.all(Array.from({ length: REVIEWS_AT_ONCE }, ask))
-  return rights.filter((right) => !allowed.has(right))
+  return rights.flatMap((right) => {
+    const { allowed, reason } = statuses.get(right) ?? {}
+    return allowed ? [] : { ...right, reason }
+  })
 }

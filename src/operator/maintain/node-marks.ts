@@ -13,6 +13,7 @@ import { trimNode } from '../../controllers/cluster/trim.ts'
 import { changeOf, isRefusal, type NodeChange, patchNode } from '../../controllers/cluster/write-node.ts'
 import { planRelease, planRetiredMark, type RunEnd } from '../../core/maintain/plan-release.ts'
 import type { RunRecord } from '../../core/maintain/record.ts'
+import { isRetired } from '../../core/maintain/retired-nodes.ts'
 import { hasRotationTaint } from '../../core/nodes/neighbours/node-labels.ts'
 import { isMaintenanceOwner, MAINTENANCE_OWNER } from '../../core/nodes/state/command.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
@@ -37,7 +38,7 @@ const isOperatorAtWork = (nodes: readonly Node[], now: number): boolean =>
 /** Reports whether the node has taints or annotations from a rollout. These remain between batches, when no owner annotation is set. */
 export const hasTraces = (node: Node): boolean =>
   hasRotationTaint(idleFacts(node)) ||
-  [Annotation.scaleDownDisabledBy, RUN_MARKS.cordon, RUN_MARKS.mark].some(
+  [...(isRetired(node) ? [] : [Annotation.scaleDownDisabledBy]), RUN_MARKS.cordon, RUN_MARKS.mark].some(
     (key) => node.metadata.annotations?.[key] !== undefined,
   )
 

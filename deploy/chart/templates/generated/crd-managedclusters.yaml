@@ -1838,6 +1838,10 @@ spec:
                           description: When the wait for replacement pods ended and the drain timeout started again.
                           format: date-time
                           type: string
+                        awaitsNodeSince:
+                          description: With `allowNoRoom`, since when the drains have kept pods in the hope that an autoscaler adds a node.
+                          format: date-time
+                          type: string
                         trial:
                           description: The pod that Kobe evicts first, to test that an already changed node can run pods.
                           type: object
@@ -1861,10 +1865,6 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           type: integer
-                        awaitsNodeSince:
-                          description: With `allowNoRoom`, since when the drains have kept pods in the hope that an autoscaler adds a node.
-                          format: date-time
-                          type: string
                         movedClaims:
                           description: Volume claims of Ready pods on the nodes being replaced. After evicting such a pod, Kobe waits until a Ready pod uses the claim again.
                           x-kubernetes-list-type: atomic

@@ -41,7 +41,7 @@ function describeWait(facts: RunFacts, unbound: readonly Placeholder[]): string 
     ({ metadata }) => facts.observed.placeholders?.get(metadata.uid)?.pod?.spec?.nodeName,
   )
   return isMisplaced && unbound.length === 0
-    ? 'the pod would not fit on the node that its placeholder has got'
+    ? 'the placeholder has a node, but that is not in service yet, or would not take the pod'
     : 'the placeholders are being created'
 }
 

@@ -217,6 +217,11 @@ export function describeShortage(facts: RunFacts, health: WorkloadHealth, before
   return `${workload.name} has ${count} Ready (${causeOfShortage(facts, workload).message})`
 }
 
+const withoutNode = ({ observed }: RunFacts, pod: TrimmedPod, ofScheduler: string): Problem => ({
+  reason: NodeReason.PodsPending,
+  message: `${podName(pod)} has no node: ${observed.autoscalerEvent ?? ofScheduler}`,
+})
+
 /** Returns why the workload's replacement pods are not Ready. */
 export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   const { ready, available, unready, uncreated } = workloadHealth(facts, workload)
@@ -226,11 +231,7 @@ export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   if (refusal !== undefined) return notReady(`its pods cannot be created: ${refusal}`)
   for (const pod of unready) {
     const state = podState(facts, pod)
-    if (state.kind === 'Unschedulable')
-      return {
-        reason: NodeReason.PodsPending,
-        message: `${podName(pod)} has no node: ${facts.observed.autoscalerEvent ?? state.message}`,
-      }
+    if (state.kind === 'Unschedulable') return withoutNode(facts, pod, state.message)
     if (state.kind === 'Failing')
       return {
         reason: NodeReason.PodsFailing,

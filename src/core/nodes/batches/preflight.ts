@@ -13,6 +13,7 @@ import { recoveryProblem } from '../availability/recovery.ts'
 import { foreseenDaemonsProblem } from '../availability/served-daemons.ts'
 import { unreadableWorkloads } from '../availability/workloads.ts'
 import { budgetOf } from '../limits/budget.ts'
+import { isJoining } from '../limits/joining.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { dataProblem } from '../limits/local-data.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from '../limits/quorum.ts'
@@ -32,7 +33,7 @@ interface PreflightInput {
   /** The nodes that are about to go down. */
   readonly going: readonly ClusterNode[]
   readonly names: ReadonlySet<string>
-  /** All other nodes, except those that are stopped, dead or left marked by an earlier run and that this run is going to work on. */
+  /** All other nodes, except joining ones, and those that are stopped, dead or left marked and that this run is going to work on. */
   readonly others: readonly ClusterNode[]
 }
 
@@ -42,7 +43,8 @@ export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Timed
   if (unreadable !== undefined) return [unreadable]
   const names = new Set(going.map(({ name }) => name))
   const others = members.filter(
-    (member) => !names.has(member.name) && !isLeftover(facts, member) && !isSetAside(facts, member),
+    (member) =>
+      !names.has(member.name) && !isLeftover(facts, member) && !isSetAside(facts, member) && !isJoining(facts, member),
   )
   // With `allowApiDowntime`, the nodes of a control plane that is too small to lose one are exempt, because they could
   // never pass the checks that protect its availability.

@@ -26,6 +26,7 @@ import type { NodesObserved } from '../model.ts'
 import { obstacleRefusal } from '../replace/obstacles.ts'
 import { planReplace } from '../replace/plan-replace.ts'
 import { planRetirement } from '../retire/plan-retirement.ts'
+import { withGuardedTargets } from '../run/beside-autoscalers.ts'
 import { withRoom } from '../run/make-room.ts'
 import { operationStatus } from '../run/operation-status.ts'
 import { planBatch } from '../run/plan-batch.ts'
@@ -107,7 +108,7 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
 
 /** Applies the safeguards that every planner needs before it evicts or terminates. */
 function planGuarded(facts: RunFacts): Step {
-  const guards = [withRefusedWrites, withRoom, withRecords, protectData, withHooks]
+  const guards = [withRefusedWrites, withRoom, withGuardedTargets, withRecords, protectData, withHooks]
   const step = guards.reduce((planned, guard) => guard(facts, planned), withSuspects(facts, planHeld))
   return withCancellation(facts.observed, step)
 }

@@ -5,6 +5,7 @@ import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
 import { hasRestarted, neverWentDown } from '../state/node-progress.ts'
 import { hasNode, isServing, type RunFacts } from '../state/run-facts.ts'
+import { isJoining } from './joining.ts'
 import { isSetAside } from './unreachable.ts'
 
 /** Resolves a number or a percentage of the group. It rounds down, but returns at least 1. */
@@ -39,11 +40,12 @@ export function groupBudget(group: NodeGroup | undefined, { asked, members, work
 
 /**
  * Returns the group's nodes that are not serving. That includes a node that this operation has taken down and whose
- * Ready condition is merely stale. An unreachable node that is to be removed anyway does not count.
+ * Ready condition is merely stale. An unreachable node that is to be removed anyway does not count, nor a joining one.
  */
 export const unavailableIn = (facts: RunFacts, group: string): ClusterNode[] =>
   (facts.byGroup.get(group) ?? []).filter(
-    (member) => (!isServing(member) && !isSetAside(facts, member)) || isComingBack(facts, member),
+    (member) =>
+      (!isServing(member) && !isSetAside(facts, member) && !isJoining(facts, member)) || isComingBack(facts, member),
   )
 
 function isComingBack(facts: RunFacts, member: ClusterNode): boolean {

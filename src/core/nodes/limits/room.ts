@@ -18,7 +18,7 @@ import { describeUnplaced, type PlacementRequest, placePods } from '../../placem
 import type { ClusterNode } from '../model.ts'
 import { isStaying } from '../state/command.ts'
 import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'
-import { makesRoom, mayGetNewNode } from '../state/make-room.ts'
+import { isInOldPool, makesRoom, mayGetNewNode } from '../state/make-room.ts'
 import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
@@ -43,7 +43,9 @@ const closedToRetirement = memoize(
   (observed: RunFacts['observed']): ReadonlySet<string> =>
     new Set(
       [
-        ...observed.members.filter((one) => !isStaying(one) || notInService(observed, one)),
+        ...observed.members.filter(
+          (one) => !isStaying(one) || notInService(observed, one) || isInOldPool(observed, one),
+        ),
         ...(observed.retired ?? []),
       ].map(({ name }) => name),
     ),

@@ -5,7 +5,7 @@
  * - `loadBalancers` stops traffic to the node. It lasts from the cordon until the node is released, its DaemonSet pods
  *   are back, and its checks pass.
  * - `scaleDown` keeps the cluster autoscaler from removing the node although it is empty. It normally lasts until the
- *   operation ends.
+ *   operation ends. A suspect node keeps it, and so does one that a retirement with `--make-room` has emptied.
  * - `karpenter` does the same for Karpenter, which ignores both the cordon and the cluster autoscaler's annotation.
  *
  * A guard is set only if it is absent, and in the same write as an annotation that records it as Kobe's. Kobe removes
@@ -93,6 +93,16 @@ export function unguardNode(node: NodeFacts, guards = GUARDS): NodeWrite | undef
   const isRecorded = (guard: Guard): boolean => node.annotations?.[RECORDS[guard]] !== undefined
   const remove = guards.filter((guard) => node.guards?.[guard] === 'ours' || isRecorded(guard))
   return remove.length === 0 ? undefined : { kind: 'GuardNode', ...nodeFence(node), remove }
+}
+
+/**
+ * Returns the guards that a node loses when an operation ends. It stays out of the load balancers while it waits for
+ * DaemonSets or checks. An autoscaler must not remove a suspect node, which is to be inspected, nor a retired one that
+ * is kept as the way back.
+ */
+export function spentGuards({ guards, annotations, suspect, cordon }: NodeFacts): Guard[] {
+  const isKept = suspect === 'Cordoned' || (cordon !== 'none' && annotations?.[Annotation.retired] !== undefined)
+  return [...(guards?.excludedFor ? [] : (['loadBalancers'] as const)), ...(isKept ? [] : AUTOSCALER_GUARDS)]
 }
 
 /**

@@ -14,7 +14,7 @@ import { notInService, replacementRecordOf } from '../state/ledger.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
 import { differs, hasMachine, isCordonedInAdvance, isSelected, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
-import { AUTOSCALER_GUARDS, unguardNode } from './guards.ts'
+import { spentGuards, unguardNode } from './guards.ts'
 
 /** The maximum number of Nodes or Jobs that one reconcile writes to, which bounds the concurrent requests to the API server. */
 export const WRITES_PER_PASS = 50
@@ -95,8 +95,7 @@ export function markOldNodes(facts: RunFacts): NodeAction[] {
 export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
   forNodes(facts, (node, member) => {
     // A node whose retirement command has failed keeps all its guards, because the command may still be terminating the machine.
-    const guards =
-      facts.profile.fate !== 'Returns' && node.keepsCordon ? [] : node.guards?.excludedFor && AUTOSCALER_GUARDS
+    const guards = facts.profile.fate !== 'Returns' && node.keepsCordon ? [] : spentGuards(node)
     return unguardNode(node, guards) ?? unmark(facts, node, member)
   })
 

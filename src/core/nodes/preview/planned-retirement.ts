@@ -23,7 +23,7 @@ import type { ClusterNode } from '../model.ts'
 import type { PlannedMove, RolloutPlan } from '../state/cluster-insight.ts'
 import { isDue, isStaying } from '../state/command.ts'
 import { makesRoom } from '../state/make-room.ts'
-import { allOf, type Problem } from '../state/problem.ts'
+import { allOf, named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
@@ -49,6 +49,7 @@ export function withRetirement(facts: RunFacts, plan: RolloutPlan, placements: r
       ...idleWorkloadNotes(facts),
       ...returningPodNotes(facts, chosen),
       ...unreachableNotes(facts, chosen),
+      ...karpenterNotes(facts, chosen),
     ],
   }
 }
@@ -123,6 +124,12 @@ function returningPodNotes(facts: RunFacts, chosen: readonly ClusterNode[]): Not
     .filter((pod) => needsNewPlace(pod) && toleratesCordon(pod))
   const message = `the run stops if these pods come back to their drained node, because they tolerate the cordon: ${someOf([...new Set(pods.map(ownerName))], MAX_NAMED)}; remove that toleration, or add --force to let them go down with the node`
   return pods.length === 0 || facts.spec.drain.force ? [] : [note(NodeReason.NodeNotEmpty, message, 'Warning')]
+}
+
+function karpenterNotes({ profile }: RunFacts, chosen: readonly ClusterNode[]): Note[] {
+  const managed = profile.fate === 'Replaced' ? chosen.filter(({ node }) => node?.guards?.karpenter) : []
+  const message = `Karpenter manages ${named(managed)}, and adds nodes only for Pending pods, so no replacement may come: use --make-room in place of --replace`
+  return managed.length === 0 ? [] : [note(NodeReason.NoRoom, message, 'Warning')]
 }
 
 function unreachableNotes(facts: RunFacts, chosen: readonly ClusterNode[]): Note[] {

@@ -7,7 +7,7 @@
 import type { Damage } from '../../../api/v1alpha1/availability-status.ts'
 import { remainingDamage } from '../availability/records/damage.ts'
 import type { ManagedClusterObserved, NodesObserved } from '../model.ts'
-import { awaitsNodeChecks, excludingDaemons, unguardNode } from '../neighbours/guards.ts'
+import { AUTOSCALER_GUARDS, awaitsNodeChecks, excludingDaemons, unguardNode } from '../neighbours/guards.ts'
 import { dryRun } from '../preview/dry-run.ts'
 import type { NodeWrite } from '../state/action.ts'
 import { lockOf } from '../state/held-cluster.ts'
@@ -37,5 +37,11 @@ export function planAftermath(observed: Omit<NodesObserved, 'operation'>, now: n
     return (isBack && !awaitsNodeChecks(node) && unguardNode(node, ['loadBalancers'])) || []
   })
   if (lock !== undefined) return { damage: cluster.status?.damage, writes }
-  return { damage: bounded(remainingDamage(facts)), writes: writes.length > 0 ? writes : forgetUncordoned(members) }
+  const unguarded = members.flatMap(
+    ({ node }) => (node?.suspect === 'UncordonedByHand' && unguardNode(node, AUTOSCALER_GUARDS)) || [],
+  )
+  return {
+    damage: bounded(remainingDamage(facts)),
+    writes: [writes, unguarded].find(({ length }) => length > 0) ?? forgetUncordoned(members),
+  }
 }

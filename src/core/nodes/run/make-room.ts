@@ -37,7 +37,7 @@ import { makesRoom, nodesWithRoomMade, oldPoolLabels, unboundPlaceholders } from
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
-import { note, POLL_MS } from '../state/step.ts'
+import { instead, note, POLL_MS } from '../state/step.ts'
 import { freezesOf, giveUp, wait } from './wait.ts'
 
 type Write = Extract<NodeAction, { kind: 'WritePlaceholder' }>
@@ -82,13 +82,6 @@ function cannotBegin(facts: RunFacts): Step | undefined {
 const isWindingDown = (facts: RunFacts): boolean =>
   (facts.lock.outcome ?? facts.lock.suspicion) !== undefined ||
   (facts.batch === undefined && (isCancelled(facts.observed) || freezesOf(facts).length > 0))
-
-/** Returns a step that shows the same state, and has these actions in place of its own. */
-export const instead = ({ phase: _notYet, result: _later, ...step }: Step, actions: readonly NodeAction[]): Step => ({
-  ...step,
-  notes: [],
-  actions,
-})
 
 const deletions = (placeholders: readonly Placeholder[]): Write[] =>
   placeholders.flatMap(({ job }): Write[] => (job ? [{ kind: 'WritePlaceholder', change: 'Delete', job }] : []))

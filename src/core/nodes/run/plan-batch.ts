@@ -33,13 +33,14 @@ import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.t
 import { failStep, type StepView } from '../state/step-view.ts'
 import { uncheckedNotes } from './await-machine.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
+import { growingPool } from './beside-autoscalers.ts'
 import { givenBack, withdrawn } from './give-back.ts'
 import { recordLostCordons, withCordon } from './lost-cordons.ts'
 import { stepOf } from './node-step.ts'
 import { withRefusal } from './refused-writes.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
-  const fatal = reasonToYield(facts.observed) ?? unplannedOutage(facts.observed)
+  const fatal = reasonToYield(facts.observed) ?? unplannedOutage(facts.observed) ?? growingPool(facts)
   const steps = batch.nodes.map((entry) => withRefusal(facts, withCordon(nextStepOf(facts, entry))))
   const views = steps
     .map(

@@ -51,6 +51,7 @@ import {
   type RunFacts,
 } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, holding, note, POLL_MS, type Step } from '../state/step.ts'
+import { growingPool } from './beside-autoscalers.ts'
 import { freezesOf, frozen, wait } from './wait.ts'
 
 /** The parts of planning between batches that differ among restarts, rotations and retirements. */
@@ -121,7 +122,7 @@ export function cancelled(facts: RunFacts): Step | undefined {
 }
 
 const fatalProblem = (facts: RunFacts): Problem | undefined =>
-  reasonToYield(facts.observed) ?? unplannedOutage(facts.observed) ?? tooManyDead(facts)
+  reasonToYield(facts.observed) ?? unplannedOutage(facts.observed) ?? growingPool(facts) ?? tooManyDead(facts)
 
 function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))

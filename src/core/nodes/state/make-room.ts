@@ -5,11 +5,12 @@ import { ZONE_LABEL } from '../../../api/node-facts.ts'
 import { memoize } from '../../../base/memoize.ts'
 import type { PoolLabels } from '../../placement/placeholder-place.ts'
 import { mayRunOnNewNode } from '../../placement/placeholder-place.ts'
-import type { NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { Placeholder, RoomFacts } from '../room-facts.ts'
+import { isStaying } from './command.ts'
 import { overridesOf } from './overrides.ts'
 import type { RunFacts } from './run-facts.ts'
-import { isForced } from './run-facts.ts'
+import { fits, isForced } from './run-facts.ts'
 import { letsPodsWait } from './surge.ts'
 
 /**
@@ -36,6 +37,11 @@ export function oldPoolLabels({ observed }: RunFacts): PoolLabels {
   const { matchLabels = {}, zones } = observed.capabilities.oldPool ?? {}
   const labels = Object.entries(matchLabels).map(([key, value]) => [key, [value]])
   return { ...Object.fromEntries(labels), ...(zones && { [ZONE_LABEL]: zones }) }
+}
+
+/** Returns true for a worker that has joined the pool which is being retired, so that a pod would gain nothing by moving there. */
+export function isInOldPool({ capabilities: { oldPool } }: NodesObserved, member: ClusterNode): boolean {
+  return oldPool?.matchLabels !== undefined && member.type === 'worker' && isStaying(member) && fits(oldPool, member)
 }
 
 /** Returns true if an autoscaler could add a node for the pod. It adds no control nodes, and none to which a pod is pinned. */

@@ -63,3 +63,10 @@ export function foreignCordonNotes(nodes: readonly NodeFacts[]): Note[] {
       return note(NodeReason.ForeignCordon, message, 'Info', aboutNode(name, uid))
     })
 }
+
+/** Returns a step that shows the same state, and has these actions in place of its own. */
+export const instead = ({ phase: _notYet, result: _later, ...step }: Step, actions: readonly NodeAction[]): Step => ({
+  ...step,
+  notes: [],
+  actions,
+})

@@ -158,6 +158,7 @@ function repairOf(
 function remedyOfRun(run: Run, result: RunResult, reason: string | undefined): string {
   const { request, store } = run
   const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(store.record, result)
+  if (reason === NodeReason.OldPoolGrows) return remedyFor(reason, request.verb) ?? goOn()
   const next = result.resumable ? goOn() : 'start a new run, because no node was drained'
   return [remedyFor(reason, request.verb), next].filter(Boolean).join('; then ')
 }

@@ -104,9 +104,10 @@ function clusterVariables({ files, mayUsePod }: ClusterChoice, { context }: User
 async function requireRights({ cluster, context: { signal } }: Session, rights: readonly Right[]): Promise<void> {
   const denied = await deniedRights(cluster.client, rights, { signal })
   if (denied.length === 0) return
+  const reasons = [...new Set(denied.flatMap(({ reason }) => reason || []))].slice(0, 1)
   throw new UserError(`the user of context ${cluster.context} lacks ${plural(denied.length, 'right')}`, {
-    why: `it may not ${denied.map(describeRight).join(', ')}`,
-    fix: GRANT_RIGHTS,
+    why: [`it may not ${denied.map(describeRight).join(', ')}`, ...reasons].join('; the cluster says: '),
+    fix: reasons.length === 0 ? GRANT_RIGHTS : `${GRANT_RIGHTS}, unless that reason is a rule which no role lifts`,
     exitCode: EXIT.auth,
   })
 }

@@ -22,7 +22,7 @@ import { randomHex } from '../../../../operator/random-hex.ts'
 import { EXIT, UserError, usageError } from '../../../user-error.ts'
 import { RUN_DEFAULTS } from './maintain-options.ts'
 import type { MaintainRequest } from './request.ts'
-import { chooseNodes, refuseSuspects, withStoredRetirement } from './retirement.ts'
+import { chooseNodes, refuseGrownPool, refuseSuspects, withStoredRetirement } from './retirement.ts'
 import { refusal } from './session.ts'
 import { wayOut } from './way-out.ts'
 
@@ -127,7 +127,7 @@ export function recordToResume(
       `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry takes any node of the run`,
     )
   const record = resumedRecord(before, nodes, withStoredRetirement(request, before), Date.now())
-  if (record.options.retirement) refuseSuspects(record, nodes)
+  if (record.options.retirement) for (const refuse of [refuseSuspects, refuseGrownPool]) refuse(record, nodes)
   const suspects = doubtedNodes(record, nodes).filter((name) =>
     nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
   )

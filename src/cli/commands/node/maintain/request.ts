@@ -224,6 +224,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       reboots: flag('reboots'),
       force: flag('force'),
       makeRoom: flag('makeRoom'),
+      allowPoolGrowth: flag('allowPoolGrowth'),
       ...roomOptionsOf(input),
       allowUnreadyWorkers: flag('allowUnreadyWorkers'),
     }),

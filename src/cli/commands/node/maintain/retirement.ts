@@ -1,11 +1,14 @@
 /** The checks and messages that only `kobe node retire` needs. The rest of that command is shared with `kobe node maintain`. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
+import { remedyFor } from '../../../../api/causes.ts'
 import { zoneOf } from '../../../../api/node-facts.ts'
 import type { NodeSelector } from '../../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { isChosen, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
-import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
+import type { RunOptions } from '../../../../core/maintain/record.ts'
+import { isFinished, oldPoolOf, type RunRecord } from '../../../../core/maintain/record.ts'
 import {
   hasHadCommand,
   hasRetiredMark,
@@ -103,11 +106,28 @@ export function retirementResult(record: RunRecord, nodes: readonly Node[], hasS
 
 const MAX_NAMED = 20
 
-/** Returns the closing line of a successful retirement, which says which nodes may now be deleted. */
-export function describeDeletable({ deletable, joined }: RetirementResult): string {
-  if (deletable.length === 0) return 'The emptied nodes are gone already.'
+/** Returns the closing lines of a successful retirement, which say who may now remove which nodes. */
+export function describeDeletable({ deletable, joined }: RetirementResult, { makeRoom }: RunOptions): string[] {
   const limit = joined.length === 0 ? '' : ` Keep ${someOf(joined, MAX_NAMED)}, which may have pods.`
-  return `The emptied nodes may be deleted: ${someOf(deletable, MAX_NAMED)}.${limit}`
+  if (deletable.length === 0) return [`The emptied nodes are gone already.${limit}`]
+  return [
+    makeRoom
+      ? 'No autoscaler removes the emptied nodes, so they cost money until you delete them.'
+      : 'An autoscaler may now remove the emptied nodes.',
+    `The emptied nodes may be deleted: ${someOf(deletable, MAX_NAMED)}.${limit}`,
+  ]
+}
+
+/** Refuses to resume a run that has stopped because its pool grew, while the new nodes of that pool still take pods. */
+export function refuseGrownPool(record: RunRecord, nodes: readonly Node[]): void {
+  const hasStopped = record.operation?.conditions?.some(({ reason }) => reason === NodeReason.OldPoolGrows)
+  const { joined } = retirementResult(record, nodes, false)
+  if (hasStopped && joined.length > 0 && oldPoolOf(record) !== undefined)
+    throw refusal(
+      `the old pool has grown by ${named(joined)}`,
+      'pods have moved there, and this run would not retire those nodes',
+      remedyFor(NodeReason.OldPoolGrows, 'retire') ?? '',
+    )
 }
 
 /**

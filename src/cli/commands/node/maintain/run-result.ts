@@ -67,10 +67,11 @@ export function printRunResult(run: Run, result: RunResult, ended: OperationView
   printRetired(run, result, ended)
 }
 
-function printRetired({ context: { output } }: Run, result: RunResult, ended: OperationView | undefined): void {
+function printRetired({ context: { output }, store }: Run, result: RunResult, ended: OperationView | undefined): void {
   const { deletable, joined, done, resumable } = result
   if (deletable === undefined || done.length === 0) return
-  if (ended?.phase === 'Succeeded' && !resumable) output.say('', describeDeletable({ deletable, joined }))
+  if (ended?.phase === 'Succeeded' && !resumable)
+    for (const line of describeDeletable({ deletable, joined }, store.record.options)) output.say('', line)
   else output.say('', 'The nodes that are done stay cordoned. Delete none before the run has succeeded.')
 }
 

@@ -26,7 +26,8 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
     'give up the unfinished run, and return its nodes to service; with --label, --zone or --node, also return nodes that are already retired',
   '--force':
     'also evict pods without a controller, and retire a node although pods that tolerate its cordon come back to it',
-  '--allow-no-room': 'evict pods that fit on no node yet, and wait for an autoscaler to add nodes for them',
+  '--allow-no-room':
+    'evict pods that fit on no node yet, and wait for an autoscaler to add nodes; --make-room avoids that outage',
   '--allow-taint': 'with --replace: new nodes may have a taint with this key; may be repeated',
   '--discard-volume': 'accept losing the data of this PersistentVolume with its node; may be repeated',
 }
@@ -47,6 +48,10 @@ export const RETIRE_OPTIONS: readonly OptionDefinition[] = [
     flags: '--room-window <nodes>',
     description:
       'with --make-room: for how many nodes room is made at a time (default: 10% of the chosen nodes, and at least 2)',
+  },
+  {
+    flags: '--allow-pool-growth',
+    description: 'let pods move to nodes that join during the run and match --label, instead of stopping',
   },
   ...MAINTAIN_OPTIONS.filter((option) => !ONLY_FOR_MAINTAIN.has(nameOf(option))).map(adapted),
 ]

@@ -10,6 +10,7 @@ import { memoize } from '../../../../base/memoize.ts'
 import { isRolledBack } from '../../limits/repair.ts'
 import type { ClusterNode } from '../../model.ts'
 import { isInLedger, notInService } from '../../state/ledger.ts'
+import { isInOldPool } from '../../state/make-room.ts'
 import { launchedAtOf } from '../../state/out-of-date.ts'
 import { completedRestart } from '../../state/restart.ts'
 import type { RunFacts } from '../../state/run-facts.ts'
@@ -41,7 +42,7 @@ export const targetNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
   const unproven = new Set(inheritsTargets(facts) ? observed.cluster.status?.unprovenNodes : [])
   const known = observed.members.filter(
     (one) =>
-      trialSince(facts, one) !== undefined ||
+      (trialSince(facts, one) !== undefined && !isInOldPool(observed, one)) ||
       (profile.recordsRestarts && completedRestart(facts, one)) ||
       (unproven.has(one.name) && !differs(facts, one)),
   )
