@@ -116,7 +116,7 @@ export class MemoryApiServer {
     return object
   }
 
-  create(type: ResourceType, draft: object): Stored {
+  create(type: ResourceType, draft: object, options?: WriteOptions): Stored {
     const object = { ...copy(draft), apiVersion: apiVersionOf(type), kind: type.kind }
     const random = (): string => Math.random().toString(16).slice(2, 10)
     const { generateName, name = `${generateName}${random()}` } = object.metadata
@@ -128,7 +128,7 @@ export class MemoryApiServer {
         reason: 'AlreadyExists',
       })
     this.prepare?.(type, object)
-    return this.#store(type, 'ADDED', object)
+    return options?.dryRun ? object : this.#store(type, 'ADDED', object)
   }
 
   patch(type: ResourceType, ref: ObjectRef, body: unknown, options?: WriteOptions): Stored {
@@ -214,7 +214,7 @@ export class MemoryApiServer {
           true,
         ),
       watch: (type, options) => this.#watch(type, options),
-      create: (type, object) => call(type, () => this.create(type, object)),
+      create: (type, object, options) => call(type, () => this.create(type, object, options)),
       replace: (type, object, options) => call(type, () => this.#update(type, copy(object), options)),
       patch: (type, ref, { type: how, body }, options) =>
         call(type, () =>

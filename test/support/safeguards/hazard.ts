@@ -1,5 +1,6 @@
 /** Defines what a hazard consists of, and what it may expect of the ways in which Kobe takes a node away. */
 
+import type { Overrides } from '../../../src/api/v1alpha1/overrides.ts'
 import type { App } from '../../explore/clusters/scenario.ts'
 import type { Cell } from './cell.ts'
 
@@ -15,6 +16,8 @@ export interface Traits {
   readonly copiesLabels: boolean
   /** Whether a pod that comes back to a drained node stops the operation, as it does in a retirement. */
   readonly promisesEmptyNodes?: boolean
+  /** Whether Kobe adds the successors itself, so that it asks no autoscaler for room. */
+  readonly addsMachines?: boolean
 }
 
 export interface Expectation {
@@ -30,6 +33,8 @@ export interface Expectation {
   readonly keeps?: Readonly<Record<string, number>>
   /** Apps that must have all their pods after a stop. After a success, every app must have as many as before. */
   readonly restores?: readonly string[]
+  /** Whether the user has accepted that a success leaves pods without a node. */
+  readonly strandsPods?: boolean
   /** Whether a stop must leave no worker cordoned, unless it is a target. */
   readonly givesBack?: boolean
   /** What the result of a stop must say. */
@@ -54,6 +59,8 @@ export interface Settings {
   readonly jobTimeout?: string
   readonly loadBalancerDelay?: string
   readonly maxUnavailable?: number
+  readonly makeRoom?: boolean
+  readonly overrides?: Overrides
 }
 
 export interface Hazard {
@@ -97,7 +104,3 @@ export const daemonSet = (name: string, more: Partial<Workload> = {}): Workload 
 
 export const statefulSet = (name: string, replicas: number, more: Partial<Workload> = {}): Workload =>
   deployment(name, replicas, { kind: 'StatefulSet', spec: { podManagementPolicy: 'Parallel' }, ...more })
-
-export const requesting = (cpu: string) => ({
-  containers: [{ name: 'main', image: 'app', resources: { requests: { cpu } } }],
-})

@@ -1,5 +1,6 @@
 /** Lists the rows of the table. Each hazard is written once, and runs under every way. */
 
+import { AUTOSCALERS } from './autoscalers.ts'
 import { BAD_CHANGES } from './bad-changes.ts'
 import { deployment, type Hazard } from './hazard.ts'
 import { MACHINES } from './machines.ts'
@@ -15,6 +16,7 @@ export const HAZARDS = {
   ...PLACEMENT,
   ...WORKLOADS,
   ...MACHINES,
+  ...AUTOSCALERS,
 } as const satisfies Readonly<Record<string, Hazard>>
 
 export type HazardName = keyof typeof HAZARDS

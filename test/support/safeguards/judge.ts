@@ -61,11 +61,12 @@ export class Judge {
 
   #harms(ending: Ending): string[] {
     const { harms, wentDown, targets, serving, way } = this.#cell
-    const { costs = Number.POSITIVE_INFINITY, spares = [], restores = [] } = this.#expected
+    const { costs = Number.POSITIVE_INFINITY, spares = [], restores = [], strandsPods } = this.#expected
     // A new machine that Kobe gives up again is no loss.
     const lost = wentDown.filter((name) => way.fate === 'returns' || !targets.has(name))
     const short = [...this.#before].filter(
-      ([name, before]) => (hasSucceeded(ending) || restores.includes(name)) && serving(name).length < before,
+      ([name, before]) =>
+        ((hasSucceeded(ending) && !strandsPods) || restores.includes(name)) && serving(name).length < before,
     )
     return [
       ...harms,

@@ -3,9 +3,10 @@
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { isReady, type Stored } from '../../explore/clusters/api-server.ts'
+import { requesting } from '../../explore/clusters/full-nodes.ts'
 import { bindOnlyCopy, VOLUME } from '../../explore/clusters/only-copy.ts'
 import type { Cell } from './cell.ts'
-import { byFate, daemonSet, deployment, type Expectation, type Hazard, requesting, type Traits } from './hazard.ts'
+import { byFate, daemonSet, deployment, type Expectation, type Hazard, type Traits } from './hazard.ts'
 
 const SSD = { 'example.com/disk': 'ssd' }
 const DEDICATED = { key: 'example.com/dedicated', effect: 'NoSchedule' }

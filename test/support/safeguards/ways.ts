@@ -44,6 +44,7 @@ function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: 
     jobTimeout,
     loadBalancerDelay,
     maxUnavailable = 1,
+    makeRoom,
   } = hazard.settings ?? {}
   const cluster = api.get(MANAGED_CLUSTERS, CLUSTER)
   const settings = way.fate.startsWith('replaced') ? NEW_IMAGE : {}
@@ -56,6 +57,7 @@ function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: 
     drain: {
       timeout: drainTimeout ?? null,
       loadBalancerDelay: loadBalancerDelay ?? null,
+      makeRoom: makeRoom ? {} : null,
       waitCompleted: jobTimeout ? { timeout: jobTimeout } : null,
     },
     pace: { soakTime: soak ?? null },
@@ -75,7 +77,11 @@ const byOperator =
     await clock.advance(STEP_MS)
     const metadata = { name: 'operation', namespace: CLUSTER.namespace }
     const spec = { type: 'Rollout' as const, clusterRef: { name: CLUSTER.name }, ...specOf(cell, hazard) }
-    api.create(NODE_OPERATIONS, withNodeOperationDefaults({ metadata, spec }))
+    const { overrides } = hazard.settings ?? {}
+    api.create(
+      NODE_OPERATIONS,
+      withNodeOperationDefaults({ metadata, spec: { ...spec, ...(overrides && { overrides }) } }),
+    )
     const status = (): Stored => api.get(NODE_OPERATIONS, metadata).status ?? {}
     const isOver = (): boolean => status().finishedAt && !api.get(MANAGED_CLUSTERS, CLUSTER).status.operation
     for (const deadline = deadlineOf(cell); !isOver() && status().phase !== 'Frozen' && clock.now() < deadline; ) {
@@ -144,7 +150,7 @@ const rotation = (more: object) => (cell: Cell, hazard: Hazard) => ({
 })
 
 const RETURNS = { fate: 'returns', endsMachine: false, copiesLabels: false } as const
-const ROTATES = { endsMachine: true, copiesLabels: true } as const
+const ROTATES = { endsMachine: true, copiesLabels: true, addsMachines: true } as const
 const REMOVES = { fate: 'removed', endsMachine: true, copiesLabels: false } as const
 
 /**
@@ -157,7 +163,7 @@ export const WAYS = {
   upgrade: { ...RETURNS, hasControlNodes: true, run: byOperator(() => ({ type: 'Upgrade', version: 'v1.36.9' })) },
   rotate: { ...ROTATES, fate: 'replacedAfter', run: byOperator(rotation({})) },
   group: {
-    ...{ fate: 'replacedAfter', endsMachine: true, copiesLabels: false },
+    ...{ ...ROTATES, fate: 'replacedAfter', copiesLabels: false },
     run: byOperator(rotation({}), { scalingGroups: true }),
   },
   'no-surge': { ...ROTATES, fate: 'replacedBefore', run: byOperator(rotation({ maxSurge: 0 })) },
