@@ -4,6 +4,7 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
 import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
+import { isAutoscaled } from './full-nodes.ts'
 import type { Scenario } from './scenario.ts'
 import { chosenWorkers, type Fate, isReplaced, profileOf } from './ways.ts'
 
@@ -93,7 +94,7 @@ export class Course {
     for (const [name, { node, state, upgradingTo }] of recordsOf(machines)) {
       const ends = (state === 'Stopping' || state === 'Terminating') && before.get(name)?.state !== state
       const isUpgraded = upgradingTo !== undefined && before.get(name)?.upgradingTo === undefined
-      if (node !== undefined && (ends || isUpgraded)) this.#providerIsCalled(node)
+      if (node !== undefined && !isAutoscaled(node) && (ends || isUpgraded)) this.#providerIsCalled(node)
     }
   }
 

@@ -7,12 +7,23 @@ import { newRecord } from '../../../src/providers/simulated/machine-life.ts'
 import { dataOf, recordsOf } from '../../../src/providers/simulated/machine-map.ts'
 import { Autoscaler, type AutoscalerOptions } from '../../support/fakes/autoscaler.ts'
 import type { FakeApiServer, Stored } from './api-server.ts'
+import type { App, Ingredient } from './scenario.ts'
 
 const ZONE = 'topology.kubernetes.io/zone'
 const MACHINES = { name: 'machines', namespace: 'kobe-system' }
 
 export const requesting = (cpu: string) => ({
   containers: [{ name: 'main', image: 'app', resources: { requests: { cpu } } }],
+})
+
+export const onePerNode = (app: string) => ({
+  affinity: {
+    podAntiAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: [
+        { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app } } },
+      ],
+    },
+  },
 })
 
 export const spreadByZone = (app: string) => ({
@@ -35,6 +46,25 @@ export function bindZonalVolume(api: FakeApiServer, zone: string): void {
   api.create(VOLUME_CLAIMS, { metadata: claimRef, spec: { volumeName: 'zonal' } })
 }
 
+const sized = (name: string, kind: App['kind'], replicas: number, pod: object): App => ({
+  ...{ name, kind, replicas, pod },
+  script: { 'ready-delay': '8s' },
+})
+
+/** It fills five workers of 4 CPUs. A larger cluster has some room left, but not always where a pod needs it. */
+export const FULL_NODES: Ingredient = {
+  name: 'full',
+  autoscales: true,
+  apps: [
+    sized('full-large', 'Deployment', 5, requesting('2800m')),
+    sized('full-apart', 'StatefulSet', 3, { ...requesting('500m'), ...onePerNode('full-apart') }),
+    sized('full-spread', 'Deployment', 3, { ...requesting('300m'), ...spreadByZone('full-spread') }),
+    sized('full-disk', 'StatefulSet', 1, { ...requesting('200m'), ...ZONAL_VOLUME }),
+  ],
+}
+
+export const isAutoscaled = (node: string): boolean => node.startsWith('auto-')
+
 /** Starts an autoscaler whose nodes are machines of the simulated cloud, with the settings and the version that the operation wants. */
 export function startCloudAutoscaler(
   world: { api: FakeApiServer; clock: Clock },
@@ -48,6 +78,7 @@ export function startCloudAutoscaler(
   }
   return new Autoscaler(world, {
     pools: [{}],
+    manages: isAutoscaled,
     launch({ name, zone = 'a' }) {
       const { image, ...version } = wanted
       const settings = { ...machines().values().next().value?.settings, image }

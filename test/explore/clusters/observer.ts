@@ -21,7 +21,7 @@ import { type FaultContext, type NodeFault, names, type Result } from './node-fa
 import { holdsOnlyCopy } from './only-copy.ts'
 import { hasMembers } from './outages.ts'
 import { PowerCut } from './power-cut.ts'
-import { type App, appsOf, type Scenario } from './scenario.ts'
+import { type App, appsOf, autoscales, type Scenario } from './scenario.ts'
 import { TYPES } from './tenants.ts'
 import { endsMachines, isReplaced, profileOf } from './ways.ts'
 
@@ -50,6 +50,9 @@ function resultOf(api: FakeApiServer, { phase, message = '', result }: Stored, f
 const isPreempted = ({ status }: Stored): boolean =>
   status.conditions?.some(({ reason }: Stored) => reason === 'PreemptionByScheduler')
 
+const lacksRoom = ({ status }: Stored): boolean =>
+  status?.conditions?.some(({ reason }: Stored) => reason === 'Unschedulable')
+
 const isBudgeted = ({ budget }: App): boolean => budget !== undefined && !budget.onlyFirstPod
 
 export class Observer {
@@ -65,6 +68,7 @@ export class Observer {
   readonly #clock: Clock
   readonly #scenario: Scenario
   readonly #apps: readonly App[]
+  readonly #makesRoom: boolean
   /** By app: how many pods were Ready before the evictions that it has not recovered from. */
   readonly #levels = new Map<App, number>()
   /** By app: when an eviction took its last Ready pod. */
@@ -87,6 +91,9 @@ export class Observer {
     this.#clock = clock
     this.#scenario = scenario
     this.#apps = appsOf(scenario)
+    // An operator that replaces nodes adds the machines itself.
+    const { fate, driver } = profileOf(scenario)
+    this.#makesRoom = autoscales(scenario) && !(isReplaced(fate) && driver === 'operator')
     this.#nodesBefore = api.all(NODES)
     this.course = new Course(api, scenario)
     const context = { api, clock, scenario, course: this.course, report: this.#report.bind(this) }
@@ -199,6 +206,8 @@ export class Observer {
   #podChanged(pod: Stored, old: Stored): void {
     const app = this.#appOf(pod)
     if (app === undefined) return
+    if (this.#makesRoom && app.name.startsWith('full-') && lacksRoom(pod) && !lacksRoom(old ?? {}))
+      this.#report('Harm', `${app.name}: ${pod.metadata.name} has no node, although Kobe was to make room first`)
     if (
       !old &&
       !pod.metadata.labels.sidecar &&

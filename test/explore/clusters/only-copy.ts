@@ -20,4 +20,7 @@ export function bindOnlyCopy(api: FakeApiServer, node: string): void {
 export const holdsOnlyCopy = (api: FakeApiServer, node: string): boolean =>
   api
     .all(PERSISTENT_VOLUMES)
-    .some(({ spec }) => spec.nodeAffinity.required.nodeSelectorTerms[0].matchExpressions[0].values.includes(node))
+    .some(
+      ({ spec }) =>
+        spec.local && spec.nodeAffinity.required.nodeSelectorTerms[0].matchExpressions[0].values.includes(node),
+    )

@@ -10,7 +10,7 @@ import { SERVICE_CHECK, servesBadly } from './bad-signal.ts'
 import type { Observer, Verdict } from './observer.ts'
 import { bindOnlyCopy } from './only-copy.ts'
 import type { Outages } from './outages.ts'
-import { type Retirement, RUN_NODE_TIMEOUT, type Scenario, soakTimeOf } from './scenario.ts'
+import { autoscales, type Retirement, RUN_NODE_TIMEOUT, type Scenario, soakTimeOf } from './scenario.ts'
 import type { Tenants } from './tenants.ts'
 import { chosenWorkers } from './ways.ts'
 
@@ -75,6 +75,7 @@ function runOf(world: World, scenario: Scenario): VirtualRun {
         retirement: { replaces: retirement.command === 'replaces', hasCommand: retirement.command !== 'none' },
       }),
       ...(soak && { soak }),
+      makeRoom: autoscales(scenario),
       nodeTimeout: RUN_NODE_TIMEOUT,
       maxUnavailable,
       allowUnreadyWorkers: ingredients.some(({ dead }) => dead),

@@ -23,10 +23,11 @@ import { seededRandom } from '../../support/fixtures/seeded-random.ts'
 import { startActivity } from './activity.ts'
 import { FakeApiServer, hasLostPower, isReady, type Stored } from './api-server.ts'
 import { liftScriptTimeouts, SERVICE_CHECK } from './bad-signal.ts'
+import { bindZonalVolume, startCloudAutoscaler } from './full-nodes.ts'
 import { Observer, type Verdict } from './observer.ts'
 import { Outages } from './outages.ts'
 import { runCommand } from './run-command.ts'
-import { type App, appsOf, type Scenario, soakTimeOf } from './scenario.ts'
+import { type App, appsOf, autoscales, type Scenario, soakTimeOf } from './scenario.ts'
 import { Silence } from './silence.ts'
 import { DATABASES, Tenants } from './tenants.ts'
 import { chosenWorkers, isReplaced, profileOf } from './ways.ts'
@@ -62,6 +63,7 @@ function renderCluster(scenario: Scenario): object {
       ...(ingredients.some(({ dead }) => dead) && { repair: { unreadyWorkers: 'CountInGroup' } }),
       ...(ingredients.some(({ hook }) => hook) && { hooks: [{ name: 'check', when: 'AfterNode', image: 'check' }] }),
       ...(ingredients.some(({ degradesPods }) => degradesPods) && { healthChecks: [SERVICE_CHECK] }),
+      ...(autoscales(scenario) && { drain: { makeRoom: {} } }),
       ...(soakTime && { pace: { soakTime } }),
     },
   })
@@ -136,11 +138,15 @@ export async function startCluster({ scenario, api, clock }: World): Promise<Ten
     api.patch(NODES, metadata, { metadata: { annotations: { [NODE_ANNOTATIONS.statusDelay]: statusDelay } } })
   await clock.advance(5_000)
   const tenants = new Tenants(api, clock, scenario)
+  if (autoscales(scenario)) bindZonalVolume(api, 'b')
   tenants.install()
   await clock.advance((dead.length > 0 ? 11 : 3) * MINUTE_MS)
   if (profileOf(scenario).driver === 'operator') api.create(MANAGED_CLUSTERS, renderCluster(scenario))
   tenants.begin()
   startActivity(api, clock, appsOf(scenario))
+  const wanted = { image: isReplaced(profileOf(scenario).fate) ? 'v2' : 'v1', kubernetesVersion: VERSION }
+  // The observer would take the evictions of a consolidation for Kobe's.
+  if (autoscales(scenario)) startCloudAutoscaler({ api, clock }, wanted, { consolidates: false })
   return tenants
 }
 

@@ -1,5 +1,6 @@
 /** Generates a cluster, its tenants and an operation from a seed. Each ingredient declares what it may cause; the observer allows no more. */
 import { seededRandom } from '../../support/fixtures/seeded-random.ts'
+import { FULL_NODES, onePerNode } from './full-nodes.ts'
 import { type Fate, isReplaced, WAYS, type Way } from './ways.ts'
 
 export interface App {
@@ -87,6 +88,8 @@ export interface Ingredient {
   readonly closesNodes?: Closure
   readonly cutsPower?: PowerLoss
   readonly degradesPods?: Degradation
+  /** An autoscaler adds nodes and removes its empty ones, and Kobe makes room through it. */
+  readonly autoscales?: true
   /** Sets the cluster's `pace.soakTime`. */
   readonly soakTime?: string
   /** A restarted kubelet renews its Lease for this long before it posts its status. */
@@ -153,15 +156,6 @@ function diceOf(seed: number) {
 type Recipe = (name: string, dice: ReturnType<typeof diceOf>) => Omit<Ingredient, 'name'>
 
 const PARALLEL = { kind: 'StatefulSet', spec: { podManagementPolicy: 'Parallel' } } as const
-export const onePerNode = (app: string) => ({
-  affinity: {
-    podAntiAffinity: {
-      requiredDuringSchedulingIgnoredDuringExecution: [
-        { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app } } },
-      ],
-    },
-  },
-})
 
 /** The first worker runs pods of low priority, and the next two run a pod each that fits only in their place. A worker has 4 CPUs. */
 export function crowdedWorkers(name: string, victims: 'budgeted' | 'confined' | 'movable' | 'placeholder'): App[] {
@@ -401,7 +395,10 @@ export function generateScenario(seed: number): Scenario {
     readsOwners: random() < 0.5,
     ingredients: driver === 'run' ? ingredients.filter(suitsRun) : ingredients,
   }
-  return scenario.operation === 'retirement' ? asRetirement(dice, scenario, isReplaced(fate)) : scenario
+  const whole = scenario.operation === 'retirement' ? asRetirement(dice, scenario, isReplaced(fate)) : scenario
+  // A node that is down, cordoned or crowded would leave the pods that fill the cluster without a place from the start.
+  const mayBeFull = !fault && !['priorities', 'autoscaler', 'dead', 'cordoned'].some((name) => names.has(name))
+  return mayBeFull && random() < 0.6 ? { ...whole, ingredients: [...whole.ingredients, FULL_NODES] } : whole
 }
 
 /** The scenarios that are one step simpler. */
@@ -413,6 +410,8 @@ export const simplerThan = (scenario: Scenario): Scenario[] => [
 ]
 
 export const appsOf = ({ ingredients }: Scenario): App[] => ingredients.flatMap(({ apps = [] }) => apps)
+
+export const autoscales = ({ ingredients }: Scenario): boolean => ingredients.some((one) => one.autoscales)
 
 export const soakTimeOf = ({ ingredients }: Scenario): string | undefined =>
   ingredients.find(({ soakTime }) => soakTime)?.soakTime

@@ -4,7 +4,8 @@ import { describe, expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import type { NodeSpec } from '../../../src/embedded-kubernetes/simulation/node-spec.ts'
-import { type App, onePerNode } from '../../explore/clusters/scenario.ts'
+import { onePerNode } from '../../explore/clusters/full-nodes.ts'
+import type { App } from '../../explore/clusters/scenario.ts'
 import { BAD_IMAGE, inRetireWorld, OLD, type RetireWorld } from '../../support/harness/retire-world.ts'
 
 const script = { 'ready-delay': '8s' }

@@ -8,8 +8,9 @@ import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/res
 import { judgeCluster } from '../../../src/core/doctor/clusters.ts'
 import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { isReady, type Stored } from '../../explore/clusters/api-server.ts'
+import { onePerNode } from '../../explore/clusters/full-nodes.ts'
 import { CLUSTER, inWorld, type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
-import { type App, onePerNode, restartOf, type Scenario } from '../../explore/clusters/scenario.ts'
+import { type App, restartOf, type Scenario } from '../../explore/clusters/scenario.ts'
 import { DATABASES } from '../../explore/clusters/tenants.ts'
 
 const web = (app: Partial<App>): App => ({ name: 'web', kind: 'Deployment', replicas: 3, on: 1, ...app })

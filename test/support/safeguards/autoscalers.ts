@@ -5,12 +5,13 @@ import { JOBS } from '../../../src/api/builtin/batch.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import {
   bindZonalVolume,
+  isAutoscaled,
+  onePerNode,
   requesting,
   spreadByZone,
   startCloudAutoscaler,
   ZONAL_VOLUME,
 } from '../../explore/clusters/full-nodes.ts'
-import { onePerNode } from '../../explore/clusters/scenario.ts'
 import type { Autoscaler, AutoscalerOptions } from '../fakes/autoscaler.ts'
 import { appOf, type Cell, NEW_IMAGE } from './cell.ts'
 import { deployment, type Expectation, type Hazard, statefulSet, type Traits, type Workload } from './hazard.ts'
@@ -29,7 +30,7 @@ const autoscale = (cell: Cell, options: Partial<AutoscalerOptions> = {}): Autosc
   startCloudAutoscaler(
     cell,
     { ...(cell.way.fate.startsWith('replaced') ? NEW_IMAGE : { image: 'v1' }), kubernetesVersion: 'v1.36.9' },
-    { manages: (name) => name.startsWith('auto-'), ...options },
+    options,
   )
 
 function startFirst({ api }: Cell, name: string): void {
@@ -142,9 +143,7 @@ export const AUTOSCALERS = {
     apps: [deployment('web', 2, sized('300m', [1, 1])), deployment('api', 3, sized('2200m', [1, 2, 3]))],
     begin(cell) {
       const { removed } = autoscale(cell, { manages: (name) => cell.targets.has(name) })
-      cell.onEnd(
-        () => removed.some((name) => !name.startsWith('auto-')) && cell.harm(`the autoscaler removed ${removed}`),
-      )
+      cell.onEnd(() => removed.some((name) => !isAutoscaled(name)) && cell.harm(`the autoscaler removed ${removed}`))
     },
     expects: () => ({ ends: 'succeeds', keeps: { web: 1, api: 2 } }),
   },
