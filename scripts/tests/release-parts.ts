@@ -18,6 +18,12 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     'src/net/etcd*',
     'deploy/rbac/{nodes,reboot}.yaml',
   ],
+  autoscalers: [
+    'src/core/{nodes,drain,placement}/**',
+    'src/controllers/{cluster,node-operation}/**',
+    'src/{core,operator,cli/commands/node}/maintain/**',
+    'test/{assets/{karpenter,kwok},support/harness/karpenter}/**',
+  ],
   vkobe: [
     'src/{embedded-kubernetes/vkobe,backends/vkobe,core/sync}/**',
     REAL_PODS,
