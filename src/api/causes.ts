@@ -110,8 +110,10 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
       'add a node, relax the constraints of the pods, or accept the outage with --allow-no-room; if an autoscaler adds nodes, use --make-room',
   },
   RoomPending: {
-    operator: 'find out why the placeholders get no node, or raise spec.nodeTimeout',
-    maintain: 'find out why the placeholders get no node, or raise --node-timeout',
+    operator:
+      "find out from the autoscaler's log and the Events of its pools why no node came, or raise spec.nodeTimeout",
+    maintain:
+      "find out from the autoscaler's log and the Events of its pools why no node came, or raise --node-timeout",
   },
   PodsPending: REPAIR_PODS,
   PodsFailing: REPAIR_PODS,

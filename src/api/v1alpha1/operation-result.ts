@@ -37,6 +37,11 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
     ),
   ),
   suspects: optional(list('Nodes that the change has probably broken.', nodeName, { maxItems: MAX_LISTED })),
+  isChangeInDoubt: optional(
+    flag(
+      'Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.',
+    ),
+  ),
   leftOut: optional(
     list(
       'Nodes that the operation left out.',

@@ -158,10 +158,11 @@ function printPods({ output, format }: CommandContext, { batches }: RolloutPlan)
       .map(({ pod, from, verdict, to = '-', reason = '' }) => [pod, from, verdict, to, reason]),
   )
   if (shown.size === all.length) return
+  const where = all.every(({ to }) => to) ? 'on another node' : 'on another node, or gets a new one'
   output.line(
     shown.size > 0
       ? `and ${all.length - shown.size} more: -o wide lists all`
-      : 'Every evicted pod fits on another node: -o wide says where.',
+      : `Every evicted pod fits ${where}: -o wide says where.`,
   )
 }
 

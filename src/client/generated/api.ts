@@ -6414,6 +6414,10 @@ export interface Operations {
          */
         suspects?: string[]
         /**
+         * Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+         */
+        isChangeInDoubt?: boolean
+        /**
          * Nodes that the operation left out.
          *
          * @maxItems 50
@@ -8055,6 +8059,10 @@ export interface Operations {
            */
           suspects?: string[]
           /**
+           * Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+           */
+          isChangeInDoubt?: boolean
+          /**
            * Nodes that the operation left out.
            *
            * @maxItems 50
@@ -8807,6 +8815,10 @@ export interface Operations {
          */
         suspects?: string[]
         /**
+         * Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+         */
+        isChangeInDoubt?: boolean
+        /**
          * Nodes that the operation left out.
          *
          * @maxItems 50
@@ -9363,6 +9375,10 @@ export interface Operations {
          */
         suspects?: string[]
         /**
+         * Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+         */
+        isChangeInDoubt?: boolean
+        /**
          * Nodes that the operation left out.
          *
          * @maxItems 50
@@ -9916,6 +9932,10 @@ export interface Operations {
            * Items: Name of the node.
            */
           suspects?: string[]
+          /**
+           * Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+           */
+          isChangeInDoubt?: boolean
           /**
            * Nodes that the operation left out.
            *
@@ -10498,6 +10518,10 @@ export interface Operations {
            * Items: Name of the node.
            */
           suspects?: string[]
+          /**
+           * Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+           */
+          isChangeInDoubt?: boolean
           /**
            * Nodes that the operation left out.
            *
@@ -11190,6 +11214,10 @@ export interface Operations {
          * Items: Name of the node.
          */
         suspects?: string[]
+        /**
+         * Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+         */
+        isChangeInDoubt?: boolean
         /**
          * Nodes that the operation left out.
          *
@@ -12864,6 +12892,10 @@ export interface Operations {
            * Items: Name of the node.
            */
           suspects?: string[]
+          /**
+           * Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+           */
+          isChangeInDoubt?: boolean
           /**
            * Nodes that the operation left out.
            *

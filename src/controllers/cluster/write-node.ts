@@ -33,6 +33,7 @@ export function changeOf(marks: Marks, action: NodeWrite, now: number): NodeChan
         Cordon: { annotations: { [Annotation.suspectedBy]: marks.owner }, spec: { unschedulable: true } },
         Uncordon: { annotations: { [Annotation.suspectedBy]: null }, spec: { unschedulable: null } },
         Forget: { annotations: { [Annotation.suspectedBy]: null } },
+        Close: { spec: { unschedulable: true } },
         Repeat: { annotations: { [Annotation.restartId]: null } },
       }[action.change]
     case 'LabelNode':

@@ -63,8 +63,11 @@ describe('the pods of a batch', () => {
     const withPlugin = { ...n1, status: { ...n1.status, allocatable: { cpu: '4', 'example.com/gpu': '1' } } }
     expect(placed({ pods })).toEqual(['a Unknown'])
     expect(placed({ nodes: [withPlugin, n2], pods })).toEqual(['a DoesNotFit'])
-    const claiming = pods.map((one) => ({ ...one, status: { ...one.status, extendedResourceClaimStatus: {} } }))
-    expect(placed({ nodes: [withPlugin, n2], pods: claiming as TrimmedPod[] })).toEqual(['a Unknown'])
+    const claiming = pods.map((one) => ({
+      ...one,
+      status: { ...one.status, extendedResourceClaimStatus: { requestMappings: [], resourceClaimName: 'gpu' } },
+    }))
+    expect(placed({ nodes: [withPlugin, n2], pods: claiming })).toEqual(['a Unknown'])
   })
 
   test('leave the only suitable node to the pod that needs it', () => {

@@ -7,8 +7,8 @@
  * 3. The leaving nodes are gone, back or replaced. A pod that finds a node only now `Waits`, if its PodDisruptionBudget
  *    allows that.
  *
- * Pods with fewer choices are placed first, then the largest. Like the scheduler, this does not search for the best
- * packing.
+ * Pods that have a placeholder are placed first, then those with fewer choices, then the largest. Like the scheduler,
+ * this does not search for the best packing.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -107,7 +107,12 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
     const host = joined.find((one) => check(one) === undefined)
     if (host !== undefined) snapshot.addPod(pod, host)
   }
-  const movers = leaving.flatMap((host) => evict(snapshot, host)).toSorted(hardestFirst)
+  // Another replica could take the turn of a placeholder's zone in a topology spread, and make that room useless.
+  const hasRoom = ({ resident }: Mover): number =>
+    Number(snapshot.placeholdersOf(resident.pod).some(({ host }) => host))
+  const movers = leaving
+    .flatMap((host) => evict(snapshot, host))
+    .toSorted((a, b) => hasRoom(b) - hasRoom(a) || hardestFirst(a, b))
   const duringDrain = new Map([...closed, ...closeNodes(snapshot, request.leaving, UNSCHEDULABLE)])
   const search = { closed: duringDrain, preferred: joined, before }
   const victims = preemptFor(facts, withoutNewRoom(placeAll(snapshot, movers, search), request), movers, search)
@@ -286,7 +291,7 @@ function overBudget({ judgement, resident }: Mover, limit: string, { budgetsMayO
 
 function placementOf({ resident: { pod }, from, judgement, preemption, needsRoom }: Mover): PodPlacement {
   const identity = { pod: podName(pod), controllerUid: controllerOf(pod)?.uid ?? '', from: from.node.metadata.name }
-  if (needsRoom) return { ...identity, verdict: 'Fits', needsRoom: pod }
+  if (needsRoom) return { ...identity, verdict: 'Fits', reason: 'room is made for it first', needsRoom: pod }
   if (!preemption?.victims.length) return { ...identity, ...judgement }
   return {
     ...identity,

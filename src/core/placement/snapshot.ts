@@ -160,15 +160,17 @@ export class Snapshot {
   }
 
   /** Removes the placeholders that hold room for the pod, and returns their nodes. */
-  freeRoomOf({ metadata }: TrimmedPod): Host[] {
+  freeRoomOf(pod: TrimmedPod): Host[] {
+    return this.placeholdersOf(pod).flatMap((one) => {
+      const { host } = one
+      this.move(one, undefined)
+      return host ?? []
+    })
+  }
+
+  placeholdersOf({ metadata }: TrimmedPod): readonly Resident[] {
     if (!this.#usesPlaceholders) return []
-    return this.index
-      .candidates({ matchLabels: { [Label.placeholderFor]: metadata.uid } }, undefined)
-      .flatMap((one) => {
-        const { host } = one
-        this.move(one, undefined)
-        return host ?? []
-      })
+    return this.index.candidates({ matchLabels: { [Label.placeholderFor]: metadata.uid } }, undefined)
   }
 
   move(resident: Resident, to: Host | undefined): void {

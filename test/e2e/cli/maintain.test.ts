@@ -447,14 +447,20 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
         'create pods/eviction',
         'get leases.coordination.k8s.io in kube-node-lease',
       )
-      const roles = blocksOf('docs/reference/node-maintain.md').find(({ language }) => language === 'yaml')!
-      for (const role of parseAllDocuments(roles.lines.join('\n')).map((document) => document.toJS())) {
-        const subjects = [{ kind: 'ServiceAccount', name: 'maintainer', namespace: 'default' }]
-        const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: role.kind, name: role.metadata.name }
-        await sim.apply(role, { ...role, kind: `${role.kind}Binding`, rules: undefined, subjects, roleRef })
+      async function grantRolesOf(page: string): Promise<void> {
+        const roles = blocksOf(page).find(({ lines }) => lines[0]?.includes('rbac.authorization.k8s.io'))!
+        for (const role of parseAllDocuments(roles.lines.join('\n')).map((document) => document.toJS())) {
+          const subjects = [{ kind: 'ServiceAccount', name: 'maintainer', namespace: 'default' }]
+          const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: role.kind, name: role.metadata.name }
+          await sim.apply(role, { ...role, kind: `${role.kind}Binding`, rules: undefined, subjects, roleRef })
+        }
       }
+      await grantRolesOf('docs/reference/node-maintain.md')
+      await expectEnd(world.maintain('--make-room', files), 3, 'create jobs.batch in kube-system')
+      expect(await world.leftovers()).toEqual([])
+      await grantRolesOf('docs/reference/autoscalers.md')
       world.script('worker-2', 'hold')
-      const run = world.maintain('', files)
+      const run = world.maintain('--make-room', files)
       await run.runsFor('worker-2')
       await logIn()
       world.release('worker-2')

@@ -39,7 +39,6 @@ function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
     case 'GuardNode':
       return world
     case 'CreateJob':
-    case 'WritePlaceholder':
       throw new TypeError('this cluster has no hooks')
     case 'SuspectNode':
       return action.change === 'Cordon'

@@ -181,8 +181,7 @@ describe.runIf(needs('kubectl', 'cluster', 'prometheus'))('checks on real worker
       const { output, suspect } = await hurtShop(services, ['node2', 'node3'])
       const other = suspect === 'node2' ? 'node3' : 'node2'
       expect(output).toContain(`1 other node has the same change: ${other}`)
-      const [, option] = new RegExp(`it has also run on ${other}: add (\\S+)`).exec(output) ?? expect.fail(output)
-      await recoverWith(advisedLine(output).replace(' -- ', ` ${option} -- `), services)
+      await recoverWith(advisedLine(output), services)
     })
     expect(world.user.ran().slice(2).toSorted()).toEqual(FIRST_WORKERS)
     expect(new Set(failures.map((failure) => failure.split(':')[0]))).toEqual(new Set(['shop']))

@@ -180,9 +180,9 @@ function suspect<W extends NodesWorld>(
     const { suspect: _annotation, ...forgotten } = node
     const { cordon: _cordon, ...uncordoned } = forgotten
     const cordoned = { ...node, cordon: 'suspect', suspect: true } as const
-    return { Cordon: cordoned, Uncordon: uncordoned, Forget: forgotten, Repeat: { ...node, restartId: undefined } }[
-      change
-    ]
+    const closed = { ...node, cordon: 'foreign' } as const
+    const repeated = { ...node, restartId: undefined }
+    return { Cordon: cordoned, Uncordon: uncordoned, Forget: forgotten, Repeat: repeated, Close: closed }[change]
   })
 }
 

@@ -847,6 +847,9 @@ spec:
                         minLength: 1
                         maxLength: 253
                         type: string
+                    isChangeInDoubt:
+                      description: Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
+                      type: boolean
                     leftOut:
                       description: Nodes that the operation left out.
                       x-kubernetes-list-type: atomic

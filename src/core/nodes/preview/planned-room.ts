@@ -16,7 +16,7 @@ const GIB = 2 ** 30
 function describeSize(pods: readonly TrimmedPod[]): string {
   const total = (resource: string): number => pods.reduce((sum, pod) => sum + (requestsOf(pod).get(resource) ?? 0), 0)
   const gibibytes = Math.ceil((total('memory') / GIB) * 10) / 10
-  return `${total('cpu') / 1000} CPU and ${gibibytes} GiB of memory`
+  return `${total('cpu') / 1000} CPU${gibibytes === 0 ? '' : ` and ${gibibytes} GiB of memory`}`
 }
 
 export function roomNotes(facts: RunFacts, batches: readonly DrainedTogether[]): Note[] {

@@ -22,7 +22,7 @@ import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { instead } from '../state/step.ts'
-import { isSuspect } from '../state/suspect.ts'
+import { blamedNodes, isSuspect, suspectNode } from '../state/suspect.ts'
 import { withoutRefused } from './refused-writes.ts'
 
 /** Returns the pods on the node that have taken the place of evicted or restarted ones. */
@@ -78,4 +78,33 @@ export function growingPool(facts: RunFacts): Problem | undefined {
     reason: NodeReason.OldPoolGrows,
     message: `the old pool is growing: ${someOf(pods.map(podName))} moved to ${nodes}, which joined during the run with the labels of the chosen nodes`,
   }
+}
+
+/** Returns the empty workers that have joined during a removal in which moved pods have failed on another new node. */
+function sparesBesideSuspects(facts: RunFacts): ClusterNode[] {
+  const { members } = facts.observed
+  const isBlamed = (member: ClusterNode): boolean => blamedNodes(facts.lock).includes(member.name)
+  const { blamed = [], others = [] } = Object.groupBy(
+    facts.profile.fate === 'Removed' ? members.filter((one) => hasJoined(facts, one)) : [],
+    (one) => (isBlamed(one) ? 'blamed' : 'others'),
+  )
+  return blamed.length === 0 ? [] : others.filter(({ name }) => !podsOn(facts, name).some(needsNewPlace))
+}
+
+/**
+ * Returns the writes that cordon the other nodes which came for the placeholders. They probably have the fault of the
+ * suspect node, and the autoscaler would consolidate the old nodes onto them.
+ */
+export const closeSpares = (facts: RunFacts): NodeAction[] =>
+  sparesBesideSuspects(facts).flatMap(({ node }) =>
+    node?.cordon === 'none' && node.guards?.scaleDown === 'ours' ? suspectNode(node, 'Close') : [],
+  )
+
+export function describeClosedSpares(facts: RunFacts): string[] {
+  const closed = sparesBesideSuspects(facts).filter(({ node }) => node?.cordon === 'foreign')
+  return closed.length === 0
+    ? []
+    : [
+        `Cordoned and left to the autoscaler, because they came with the suspect node: ${named(closed)}. The autoscaler may add more such nodes until you correct or delete their pool`,
+      ]
 }

@@ -30,10 +30,11 @@ import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../state/suspect.ts'
+import { describeClosedSpares } from './beside-autoscalers.ts'
 import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
 import { describeRefusedWrites } from './refused-writes.ts'
-import { missingProof, neverTried, sameChange, serviceAlarm } from './trial-result.ts'
+import { isChangeInDoubt, missingProof, neverTried, sameChange, serviceAlarm } from './trial-result.ts'
 import { unrepairedNodes } from './unrepaired.ts'
 
 export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
@@ -43,6 +44,7 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
     headline: headline(facts, outcome),
     judgedBy: judgedBy(facts, outcome),
     suspects: bounded(suspects(facts), MAX_LISTED),
+    isChangeInDoubt: isChangeInDoubt(facts) || undefined,
     leftOut: bounded(
       leftOut(facts, outcome).map((one) => ({ ...one, message: truncate(one.message) })),
       MAX_LISTED,
@@ -121,6 +123,7 @@ function details(facts: RunFacts, outcome: Outcome, interruptions: readonly stri
     missingProof(facts, outcome),
     ...neverTried(facts, outcome),
     ...sameChange(facts),
+    ...describeClosedSpares(facts),
     ...list(
       'Not recovered yet, which holds the next operation',
       short.map(({ name }) => name),

@@ -48,6 +48,7 @@ import { batchDeadline, momentOf, nodeDeadline, nodeTimeoutMs } from '../state/r
 import type { Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { forgetUncordoned, suspectNode } from '../state/suspect.ts'
+import { closeSpares } from './beside-autoscalers.ts'
 import { reopenChosenNodes } from './chosen-nodes.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
@@ -323,7 +324,7 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raised
 function conclude(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const problem = problemOf(facts, suspicion)
   const writes = suspectedNodes(facts, suspicion).flatMap((node) => lastWrite(facts, suspicion, node))
-  const actions = withoutRefused(facts, writes)
+  const actions = withoutRefused(facts, [...writes, ...closeSpares(facts)])
   if (actions.length > 0) return { ...problem, actions }
   return endingOf(facts.lock) === undefined ? giveUp(facts, problem) : undefined
 }

@@ -3,6 +3,7 @@
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { SERVICE_CHECK_FAILED } from '../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../base/plural.ts'
+import { controllerKey } from '../../drain/pod.ts'
 import { lacksProof } from '../availability/proof/proof.ts'
 import { targetNodes } from '../availability/proof/targets.ts'
 import { movedUntried } from '../availability/proof/untried.ts'
@@ -39,6 +40,13 @@ export function sameChange(facts: RunFacts): string[] {
     ? []
     : [`${plural(count, 'other node has', 'other nodes have')} the same change: ${named(others)}`]
 }
+
+/** Returns true if the suspect nodes failed a trial, so that nothing speaks for the other nodes that have the change. */
+export const isChangeInDoubt = (facts: RunFacts): boolean =>
+  blamedNodes(facts.lock).length > 0 &&
+  movedUntried(facts).some(({ pods }) =>
+    pods.some((pod) => facts.lock.suspicion?.controllers.includes(controllerKey(pod))),
+  )
 
 /** Returns the alarm for a service check that has stopped the operation, or has made nodes suspect. */
 export function serviceAlarm(facts: RunFacts, reason: string | undefined): string[] {

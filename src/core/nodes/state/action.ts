@@ -79,9 +79,10 @@ export type NodeAction =
   /**
    * Updates a suspect node, which is one that its change has probably broken. `Cordon` and `Uncordon` set and remove
    * its cordon together with the annotation that marks it as suspect. `Forget` removes only that annotation. `Repeat`
-   * removes the record of the node's restart, so that the next attempt restarts it again.
+   * removes the record of the node's restart, so that the next attempt restarts it again. `Close` only cordons an empty
+   * node that came with a suspect one, and leaves it to its autoscaler.
    */
-  | ({ readonly kind: 'SuspectNode'; readonly change: 'Cordon' | 'Uncordon' | 'Forget' | 'Repeat' } & OfNode)
+  | ({ readonly kind: 'SuspectNode'; readonly change: 'Cordon' | 'Uncordon' | 'Forget' | 'Repeat' | 'Close' } & OfNode)
   /** Evicts a pod outside of a drain: from a suspect node, or a DaemonSet's before its machine ends. The pod's UID is a precondition. */
   | { readonly kind: 'EvictPod'; readonly pod: PodRef }
   /** Starts a rolling update of the Deployment, if its resourceVersion is unchanged. */

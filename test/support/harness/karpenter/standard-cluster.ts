@@ -120,9 +120,15 @@ export async function buildStandardCluster(
   await fillOldPool(plane, workloads, hasServices)
   await plane.apply(nodeClass(launchSeconds), ...(options.newPool ? [newPool(options.newPool)] : []))
   const oldNodes = await settledHosts(plane, workloads)
-  await until('only the old nodes are left, and the DaemonSet is Ready on them and on the system node', async () => {
-    const agents = (await client.list(PODS, { labelSelector: 'app=agent' })).items.filter(hasReadyCondition)
-    return (await nodesIn(plane)).length === OLD_NODE_COUNT && agents.length === OLD_NODE_COUNT + 1
+  await until(
+    'only the old nodes are left, and the DaemonSet is Ready on them and on the system node',
+    async () => {
+      const agents = (await client.list(PODS, { labelSelector: 'app=agent' })).items.filter(hasReadyCondition)
+      return (await nodesIn(plane)).length === OLD_NODE_COUNT && agents.length === OLD_NODE_COUNT + 1
+    },
+    60_000,
+  ).catch(async (cause: unknown) => {
+    throw new Error(await plane.kubectl('get', 'nodes,pods', '--all-namespaces', '--output=wide'), { cause })
   })
   const judge = cleanup.use(await startJudge(pair))
   const { shell, ran } = cleanup.use(createMaintainer(cli, readFileSync(pair.kubeconfigPath, 'utf8')))

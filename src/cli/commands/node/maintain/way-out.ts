@@ -28,13 +28,21 @@ export interface WayOut {
 }
 
 /**
- * Returns how to run a corrected command on the suspect nodes, or on all changed nodes if none is suspect. Kobe stores
- * neither the command nor the checks, so the command line repeats them. The run remembers its other options.
+ * Returns how to run a corrected command on the suspect nodes, or on all changed nodes if nothing speaks for those.
+ * Kobe stores neither the command nor the checks, so the command line repeats them. The run remembers its other options.
  */
-export function wayOut(request: MaintainRequest, { commands }: RunRecord, suspects: readonly string[]): WayOut {
+export function wayOut(
+  request: MaintainRequest,
+  { commands, operation }: RunRecord,
+  suspects: readonly string[],
+): WayOut {
   const others = [...commands].flatMap(([name, one]) => (isFinished(one) && !suspects.includes(name) ? name : []))
   const checks = request.checks.flatMap((check) => [optionOf(check), asOptionValue(check.command)])
-  const retries = suspects.length === 0 ? ['--retry-changed'] : suspects.flatMap((name) => ['--retry', name])
+  const retriesAll = suspects.length === 0 || (others.length > 0 && operation?.result?.isChangeInDoubt === true)
+  const retries = [...suspects.flatMap((name) => ['--retry', name]), ...(retriesAll ? ['--retry-changed'] : [])]
+  const aboutOthers = retriesAll
+    ? 'where the failing workload was never tried, so --retry-changed corrects those too'
+    : 'and --retry-changed would correct those too'
   const words = [
     ...request.clusterOptions,
     '--resume',
@@ -50,9 +58,7 @@ export function wayOut(request: MaintainRequest, { commands }: RunRecord, suspec
         ]
       : [
           `continue with --resume ${retries.join(' ')} and a corrected command`,
-          ...(others.length === 0
-            ? []
-            : [`it has also run on ${someOf(others)}: add --retry-changed to correct those too`]),
+          ...(others.length === 0 ? [] : [`it has also run on ${someOf(others)}, ${aboutOthers}`]),
           'if you have repaired a node by hand or accept it as it is, use --assume-done in place of --retry',
         ]
   return {

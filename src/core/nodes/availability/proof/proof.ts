@@ -136,7 +136,7 @@ export function soakEndsAt(facts: RunFacts): number {
 
 /** Returns a phrase that names the workloads on trial. */
 export const describeTrial = (facts: RunFacts): string =>
-  `trying ${someOf(workloadsOnTrial(facts).map(({ name }) => name))} on ${facts.profile.words.target}s`
+  `trying ${someOf(workloadsOnTrial(facts).map(({ name }) => name)) || 'workloads'} on ${facts.profile.words.target}s`
 
 /** Returns true if the workloads on trial are still undecided after `nodeTimeout`. They then stay untried, and hold nothing. */
 export const isTrialOverdue = (facts: RunFacts): boolean =>
