@@ -252,7 +252,7 @@ test('a guide that starts or purges Kobe is a tutorial, which cannot reach the s
 test('every reason that can stop a node operation has a remedy', () => {
   const sections = readFromRoot('src/api/v1alpha1/node-reasons.ts').split(/^ {2}\/\/ /m)
   const stopping = sections.filter((section) => /^(Why nothing new starts|Failures)\n/.test(section))
-  const onlyReport = ['Resumed', 'Interruption', 'StartFirst']
+  const onlyReport = ['Resumed', 'NodeJoining', 'Interruption', 'StartFirst']
   const reasons = stopping.join().match(/(?<=^ {2})\w+(?=:)/gm)!
   const rows = readFromRoot('docs/reference/rollout-failures.md')
     .match(/^\| [^|]+/gm)!

@@ -71,8 +71,8 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'controllers are not stored before the eviction',
       'cluster/plan-node-operation',
-      'withRecords(facts, withRefusedWrites(facts, withSuspects(facts, planHeld)))',
-      'planHeld(facts)',
+      'withGuardedTargets, withRecords, protectData',
+      'withGuardedTargets, protectData',
       'nodes-unknown',
     ],
     [

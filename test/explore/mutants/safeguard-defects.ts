@@ -158,4 +158,29 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
       "only one workload's pods crash under rotate",
     ],
   ]),
+  ...breaking('N41', [
+    [
+      'a pod moves before its room exists',
+      'availability/kept-for-room',
+      'if (problem === undefined) return []',
+      'return []',
+      'the autoscaler cannot launch under empty',
+    ],
+    [
+      'the last Ready pod does not wait for an autoscaler',
+      'state/make-room',
+      'overridesOf(facts.observed).allowNoRoom === true &&',
+      'false &&',
+      'pods are evicted to wake the autoscaler under maintain',
+    ],
+  ]),
+  ...breaking('N42', [
+    [
+      'an autoscaler may remove the targets',
+      'run/beside-autoscalers',
+      'withoutRefused(facts, guardTargets(facts))',
+      '[]',
+      'the autoscaler removes idle nodes under empty',
+    ],
+  ]),
 ]
