@@ -41,7 +41,11 @@ containerStatuses:
 {{ end }}
 `
 
-const POD_CREATING = podStatus(false, '{ waiting: { reason: ContainerCreating } }')
+/**
+ * When a node joins, kwok may play this Stage twice, and the second time cancels the pod's start. The message has
+ * nanoseconds, so that the second write changes the pod too, which makes kwok plan the start again.
+ */
+const POD_CREATING = podStatus(false, '{ waiting: { reason: ContainerCreating, message: "since {{ Now }}" } }')
 const POD_PULL_FAILS = podStatus(
   false,
   '{ waiting: { reason: ImagePullBackOff, message: "Back-off pulling image {{ .image }}" } }',
