@@ -34,3 +34,6 @@ function encodingOf(bytes: Buffer): 'utf8' | 'utf16le' | 'utf16be' | 'latin1' {
   if (/^(feff|00..)$/.test(start)) return 'utf16be'
   return Buffer.from(bytes.toString('utf8')).equals(bytes) ? 'utf8' : 'latin1'
 }
+
+/** YAML that was copied from a web page often has a no-break space, which looks like a normal one. */
+export const MISPLACED_NO_BREAK_SPACE = /(?<=^ *|[:-])\u00a0/m

@@ -2,13 +2,14 @@
  * Reads and parses the files that users supply. On invalid input, the functions throw a `KobeError` with the code
  * `config`. The error names the file, and the line if it is known. It avoids quoting values, which may be credentials.
  */
+
 import { X509Certificate } from 'node:crypto'
 import { closeSync, openSync, readSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Document, YAMLError } from 'yaml'
 import { isRecord } from '../base/is-record.ts'
 import { MAX_FILE_BYTES, overTheLimit } from '../base/size-limits.ts'
-import { decodeText } from '../base/text-encoding.ts'
+import { decodeText, MISPLACED_NO_BREAK_SPACE } from '../base/text-encoding.ts'
 import { KobeError } from './errors.ts'
 
 export interface UserFile {
@@ -218,8 +219,7 @@ async function parsedYaml(file: UserFile, parsed: Document.Parsed | undefined): 
  * quote the file's content after it.
  */
 function yamlError(file: UserFile, { pos, message }: YAMLError): KobeError {
-  // YAML copied from a web page often has a no-break space. The error names it, because it looks like a normal space.
-  const invisible = file.text.search(/(?<=^ *|[:-])\u00a0/m)
+  const invisible = file.text.search(MISPLACED_NO_BREAK_SPACE)
   if (invisible >= 0)
     return syntaxError(file, lineAt(file, invisible), 'a no-break space stands where YAML needs a space')
   return syntaxError(file, lineAt(file, pos[0]), message.split(': ', 1).join())

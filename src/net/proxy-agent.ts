@@ -1,8 +1,33 @@
 import type { Agent } from 'node:http'
 import https from 'node:https'
-import { isIPv6 } from 'node:net'
+import { isIPv6, type Socket } from 'node:net'
 import { type ConnectionOptions, connect } from 'node:tls'
-import { openTunnel } from './proxy.ts'
+import { errorMessage } from '../base/error-message.ts'
+import { hostOf, openTunnel, ProxyError, portOf, TUNNEL_TIMEOUT_MS } from './proxy.ts'
+
+/** The schemes of the proxies that `throughProxy` can use. */
+export const PROXY_SCHEMES: readonly string[] = ['http', 'https', 'socks5', 'socks5h']
+
+/** As in kubectl, the proxy resolves the server's name, which may exist only in its network. */
+async function openSocksTunnel(proxy: URL, server: URL): Promise<Socket> {
+  const { SocksClient } = await import('socks')
+  const login = proxy.username && {
+    userId: decodeURIComponent(proxy.username),
+    password: decodeURIComponent(proxy.password),
+  }
+  try {
+    const { socket } = await SocksClient.createConnection({
+      proxy: { type: 5, host: hostOf(proxy), port: Number(proxy.port || 1080), ...login },
+      command: 'connect',
+      destination: { host: hostOf(server), port: Number(portOf(server)) },
+      timeout: TUNNEL_TIMEOUT_MS,
+    })
+    return socket
+  } catch (error) {
+    // The library's error is not kept as the cause, because it carries the proxy's password.
+    throw new ProxyError(`cannot connect through proxy ${proxy.protocol}//${proxy.host}: ${errorMessage(error)}`)
+  }
+}
 
 /** Makes the agent tunnel each connection through the proxy that `proxyOf` chooses for it, if any. TLS is end to end. */
 export function throughProxy<A extends Agent>(agent: A, proxyOf: (server: URL) => URL | undefined): A {
@@ -14,7 +39,8 @@ export function throughProxy<A extends Agent>(agent: A, proxyOf: (server: URL) =
     const proxy = proxyOf(server)
     if (proxy === undefined) return connectDirectly(options, callback)
     const done = callback as (error: Error | null, socket?: unknown) => void
-    openTunnel(proxy, server)
+    const open = proxy.protocol.startsWith('socks') ? openSocksTunnel : openTunnel
+    open(proxy, server)
       .then((socket) => (isSecure ? connect({ ...(options as ConnectionOptions), socket }) : socket))
       .then((socket) => done(null, socket), done)
     return undefined

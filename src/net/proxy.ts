@@ -17,23 +17,23 @@ export const isLoopback = (url: URL): boolean => LOOPBACK.some((entry) => matche
 
 /**
  * Returns the proxy to use for `url`, if any. Loopback is never proxied.
- * @throws ProxyError if the proxy variable is not an http or https URL
+ * @throws ProxyError if the proxy variable is not a URL with one of the `schemes`
  */
-export function proxyFor(url: URL, env: Variables): URL | undefined {
+export function proxyFor(url: URL, env: Variables, schemes: readonly string[] = ['http', 'https']): URL | undefined {
   const read = (name: string) => env[name] || env[name.toLowerCase()]
   const variable = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
   const value = read(variable)
   if (!value) return undefined
   const exceptions = read('NO_PROXY')?.match(/[^\s,]+/g) ?? []
   if (isLoopback(url) || exceptions.some((entry) => matches(entry.toLowerCase(), url))) return undefined
-  const text = value.includes('://') ? value : `http://${value}`
-  if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text)
+  const proxy = URL.parse(value.includes('://') ? value : `http://${value}`)
+  if (proxy !== null && schemes.includes(proxy.protocol.slice(0, -1))) return proxy
   // The message does not quote the variable's value, which may contain a password.
-  throw new ProxyError(`${variable} is not an http:// or https:// URL`)
+  throw new ProxyError(`${variable} is not an ${schemes.map((scheme) => `${scheme}://`).join(' or ')} URL`)
 }
 
 export const hostOf = (url: URL): string => unbracketed(url.hostname)
-const portOf = (url: URL): string => url.port || (url.protocol === 'https:' ? '443' : '80')
+export const portOf = (url: URL): string => url.port || (url.protocol === 'https:' ? '443' : '80')
 
 /**
  * Reports whether a NO_PROXY entry matches the URL. An entry is `*`, an address, a CIDR range or a domain, with an
@@ -55,7 +55,7 @@ export function proxyHeaders({ username, password }: URL): Record<string, string
   return { 'proxy-authorization': `Basic ${credentials}` }
 }
 
-const TUNNEL_TIMEOUT_MS = 30_000
+export const TUNNEL_TIMEOUT_MS = 30_000
 
 /**
  * Opens a TCP connection to `url` through the proxy, with CONNECT.

@@ -1,6 +1,13 @@
 import { isKubeError, type KubeError } from '../kube/errors.ts'
 import { type ClusterApi, type ClusterTarget, ProviderError } from './provider.ts'
 
+/** The error of a call that was not made, because the cluster's caches are not in sync. The cluster's status says why. */
+export class NoClusterApi extends ProviderError {
+  constructor(cluster: string) {
+    super('Transient', `the API of cluster ${cluster} cannot be reached`)
+  }
+}
+
 /**
  * Runs `call` against the managed cluster's own API server.
  * @throws ProviderError for every failure of that API
@@ -9,7 +16,7 @@ export async function withClusterApi<T>(
   { api, name }: ClusterTarget,
   call: (api: ClusterApi) => Promise<T>,
 ): Promise<T> {
-  if (api === undefined) throw new ProviderError('Transient', `the API of cluster ${name} cannot be reached`)
+  if (api === undefined) throw new NoClusterApi(name)
   try {
     return await call(api)
   } catch (cause) {

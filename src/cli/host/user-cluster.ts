@@ -1,8 +1,10 @@
 /** Connects to the cluster that kubectl would use. */
+
 import { existsSync } from 'node:fs'
 import { someOf } from '../../base/some-of.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
 import type { ClosableKubeClient, KubeClientOptions } from '../../kube/client/kube-client.ts'
+import { KUBECTL_PATIENCE } from '../../kube/client/kube-client.ts'
 import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
 import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 import { isKubeError, type KubeErrorCode } from '../../kube/errors.ts'
@@ -19,8 +21,6 @@ export interface UserCluster {
   readonly server: string
 }
 
-/** The number of attempts for a read that the API server throttles: the first one and ten retries, as in kubectl. */
-const READ_ATTEMPTS = 11
 const MAX_CONTEXTS = 10
 
 function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeClientOptions & { context: string } {
@@ -46,7 +46,7 @@ export function connectUserCluster(
   return explainingKubeconfig('name a kubeconfig that works with kubectl: --kubeconfig FILE', () => {
     const { context, ...source } = sourceOf(choice)
     const credentials = { ...source, console: { isInteractive: ask !== undefined, signal } }
-    const client = connectWith({ ...credentials, readAttempts: READ_ATTEMPTS })
+    const client = connectWith({ ...credentials, patience: KUBECTL_PATIENCE })
     signal.addEventListener('abort', client.close, { once: true })
     const { origin, pathname } = new URL(client.server)
     return { client, credentials, context, server: origin + pathname.replace(/\/$/, '') }

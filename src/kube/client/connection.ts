@@ -2,9 +2,9 @@
  * Describes how to reach one API server: its address, its CA and the client's credentials. `kubeconfig.ts` and
  * `in-cluster.ts` create such a `Connection`.
  */
-import { readFile } from 'node:fs/promises'
-import type { Agent } from 'node:http'
-import type { Clock } from '../clock.ts'
+
+/** The idle time after which TCP probes a connection. client-go uses the same. */
+export const KEEP_ALIVE_PROBE_MS = 30_000
 
 export interface Credentials {
   /** The headers to send with every request, such as `authorization` and the impersonation headers. */
@@ -12,8 +12,6 @@ export interface Credentials {
   /** `cert` and `key` are the client certificate and its private key, in PEM. */
   readonly cert?: string
   readonly key?: string
-  /** An HTTP agent that connects through a proxy. If it is set, the client uses it instead of its own agents. */
-  readonly agent?: Agent
 }
 
 export interface Connection {
@@ -35,39 +33,16 @@ export interface Connection {
   credentials(): Promise<Credentials>
   /** The client calls this when the server has rejected the given credentials with a 401. */
   rejected?(credentials: Credentials): void
-  /**
-   * The proxy that the environment variables name. A `proxy-url` in the kubeconfig takes precedence, and is applied
-   * through `Credentials.agent`.
-   */
+  /** The `proxy-url` of the kubeconfig, or else the proxy that the environment variables name. */
   readonly proxy?: URL
   /** The `proxy-url` of the kubeconfig, exactly as it is written there. */
   readonly proxyUrl?: string
 }
 
+export type CredentialSource = Pick<Connection, 'credentials' | 'rejected'>
+
 /** The error for a kubeconfig or a service account that cannot be used. Its message names the field and says what to do. */
 export class KubeconfigError extends Error {
   override readonly name = 'KubeconfigError'
   readonly code = 'InvalidKubeconfig'
-}
-
-/**
- * How long a token from a file is cached. A minute is enough because the kubelet rotates a projected token well before
- * it expires, and client-go uses the same interval.
- */
-const TOKEN_FILE_MAX_AGE_MS = 60_000
-
-/**
- * Returns a function that reads a bearer token from a file. It rereads the file at most once a minute, because the
- * token may be rotated.
- */
-export function createTokenFile(path: string, clock: Clock): () => Promise<string> {
-  let held: { token: string; readAt: number } | undefined
-  return async () => {
-    if (held === undefined || clock.monotonic() - held.readAt >= TOKEN_FILE_MAX_AGE_MS) {
-      const token = (await readFile(path, 'utf8')).trim()
-      if (token === '') throw new KubeconfigError(`the token file ${path} is empty`)
-      held = { token, readAt: clock.monotonic() }
-    }
-    return held.token
-  }
 }

@@ -128,8 +128,23 @@ it('runs an exec plugin once for many requests, and again after a 401', { timeou
   issue('fresh')
   await Promise.all([made.list(PODS), made.list(PODS), made.list(PODS)])
   const infos = readFileSync(runs, 'utf8').trim().split('\n')
-  expect(infos).toHaveLength(3)
+  expect(infos).toHaveLength(4)
   expect(JSON.parse(infos[0]!)).toEqual({ apiVersion, kind: 'ExecCredential', spec: { interactive: false } })
+})
+
+it('reads a token file again after a 401, and repeats every request but an eviction', async () => {
+  const server = await apiServer()
+  const rejectedOnce = async () => {
+    const made = client({ kubeconfig: kubeconfigText(server.url, { tokenFile: file('token', 'revoked') }, trust) })
+    await expect(made.list(PODS)).rejects.toMatchObject({ code: 'Unauthorized' })
+    file('token', 'fresh')
+    return made
+  }
+  const pod = '/api/v1/namespaces/default/pods/web'
+  await (await rejectedOnce()).raw('DELETE', pod)
+  const evicting = await rejectedOnce()
+  await expect(evicting.raw('POST', `${pod}/eviction`, {})).rejects.toMatchObject({ code: 'Unauthorized' })
+  await evicting.raw('POST', `${pod}/eviction`, {})
 })
 
 it('tells an exec plugin about the cluster, and runs it again when its token has expired', async () => {

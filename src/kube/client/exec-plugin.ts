@@ -1,10 +1,12 @@
 /** Runs the exec credential plugin of a kubeconfig user, following the `client.authentication.k8s.io` protocol. */
+
 import { once } from 'node:events'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Clock } from '../clock.ts'
-import { type Connection, type Credentials, KubeconfigError } from './connection.ts'
+import type { CredentialSource } from './connection.ts'
+import { type Credentials, KubeconfigError } from './connection.ts'
 
 /**
  * Connects a plugin to the terminal when a person runs the client. Without a console, the plugin's stderr is discarded,
@@ -92,32 +94,24 @@ function issuedBy(plugin: ExecPlugin, output: string): Issued {
   }
 }
 
-/**
- * Returns credentials that combine those of the plugin with those from `others`, which take precedence. The plugin runs
- * again when its credentials expire or the server rejects them.
- */
-export function withExecPlugin(
-  plugin: ExecPlugin,
-  others: Connection['credentials'],
-  clock: Clock,
-): Pick<Connection, 'credentials' | 'rejected'> {
+/** Returns the credentials of the plugin, which runs again when they expire or the server rejects them. */
+export function execCredentials(plugin: ExecPlugin, clock: Clock): CredentialSource {
   let issued: Issued | undefined
   /** The plugin run that is in progress. Concurrent requests share it, so that the plugin starts only once. */
   let pending: Promise<Issued> | undefined
   return {
     async credentials() {
-      const given = await others()
       if (issued === undefined || clock.now() >= issued.expiresAt) {
         pending ??= run(plugin).finally(() => {
           pending = undefined
         })
         issued = await pending
       }
-      return { ...issued.credentials, ...given, headers: { ...issued.credentials.headers, ...given.headers } }
+      return issued.credentials
     },
     rejected({ headers, cert }) {
       const own = issued?.credentials
-      if (headers['authorization'] === own?.headers['authorization'] && cert === (own?.cert ?? cert)) issued = undefined
+      if (headers['authorization'] === own?.headers['authorization'] && cert === own?.cert) issued = undefined
     },
   }
 }

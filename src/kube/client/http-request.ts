@@ -40,6 +40,9 @@ export function requestName(request: Pick<HttpRequest, 'method' | 'path'>): stri
   return `${request.method} ${request.path.split('?', 1)[0]}`
 }
 
+export const isEviction = ({ method, path }: HttpRequest): boolean =>
+  method === 'POST' && /\/pods\/[^/]+\/eviction(\?|$)/.test(path)
+
 /**
  * Returns the path in the server's URL, which must be put before the path of each request. It is empty if the API is
  * served at the root.

@@ -1,8 +1,10 @@
 /** Builds the connection of a program that runs in a pod, from the pod's mounted service account. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Clock } from '../clock.ts'
-import { type Connection, createTokenFile, KubeconfigError } from './connection.ts'
+import { type Connection, KubeconfigError } from './connection.ts'
+import { readToken, rotating } from './rotating-files.ts'
 
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 
@@ -45,11 +47,12 @@ export function inClusterConnection(clock: Clock, options: InClusterOptions = {}
   const dir = options.serviceAccountDir ?? SERVICE_ACCOUNT_DIR
   const ca = read(dir, 'ca.crt')
   const namespace = read(dir, 'namespace').trim()
-  const token = createTokenFile(join(dir, 'token'), clock)
+  const token = rotating(() => readToken(join(dir, 'token')), clock)
   return {
     server: options.server ?? IN_CLUSTER_SERVER,
     namespace,
     trust: { ca },
-    credentials: async () => ({ headers: { authorization: `Bearer ${await token()}` } }),
+    credentials: async () => ({ headers: { authorization: `Bearer ${await token.get()}` } }),
+    rejected: token.expire,
   }
 }

@@ -12,7 +12,7 @@ import { kubeconfigText } from '../../../test/support/fixtures/kubeconfig.ts'
 import { LEASES } from '../../api/builtin/coordination.ts'
 import { CONFIG_MAPS, NAMESPACES } from '../../api/builtin/core.ts'
 import type { KubeErrorCode } from '../errors.ts'
-import { type ClosableKubeClient, createGuestClient, createKubeClient } from './kube-client.ts'
+import { type ClosableKubeClient, createGuestClient, createKubeClient, KUBECTL_PATIENCE } from './kube-client.ts'
 
 const cleanups: (() => unknown)[] = []
 afterEach(async () => {
@@ -315,12 +315,32 @@ describe('Retry-After', () => {
     expect(server.requests).toHaveLength(2)
   })
 
-  it('is passed to the caller of a write, which is not retried', async () => {
+  it.each([429, 500])('makes a write wait and try again on %d', async (status) => {
+    const { server, client } = await serverAndClient(({ index }, response) => {
+      if (index > 0) return sendJson(response, 201, OBJECT)
+      response.setHeader('retry-after', '0')
+      sendStatus(response, status, '')
+    })
+    await client.create(CONFIG_MAPS, OBJECT)
+    expect(server.requests.map(({ body }) => JSON.parse(body))).toEqual(Array(2).fill(expect.objectContaining(OBJECT)))
+  })
+
+  it('makes a watch wait and try again', async () => {
+    const { client } = await serverAndClient(({ index }, response) => {
+      if (index > 0) return response.end(JSON.stringify({ type: 'ADDED', object: OBJECT }))
+      response.setHeader('retry-after', '0')
+      return sendStatus(response, 429, 'TooManyRequests')
+    })
+    const { value } = await client.watch(CONFIG_MAPS, {})[Symbol.asyncIterator]().next()
+    expect(value).toEqual({ type: 'ADDED', object: OBJECT })
+  })
+
+  it('is passed to the caller of an eviction, which is not retried', async () => {
     const { server, client } = await serverAndClient((_, response) => {
       response.setHeader('retry-after', '1')
       sendStatus(response, 429, 'TooManyRequests')
     })
-    await expect(client.create(CONFIG_MAPS, OBJECT)).rejects.toMatchObject({
+    await expect(client.raw('POST', '/api/v1/namespaces/default/pods/web/eviction', {})).rejects.toMatchObject({
       code: 'TooManyRequests',
       details: { retryAfterSeconds: 1 },
     })
@@ -338,6 +358,17 @@ describe('Retry-After', () => {
     await expect(client.get(CONFIG_MAPS, REF)).rejects.toMatchObject({ details: { status: 503 } })
     expect(server.requests).toHaveLength(requests)
   })
+})
+
+it("a command's client repeats a read whose new connection is cut, but no write", async () => {
+  await using server = await startScriptedServer((request, response) =>
+    request.index === 1 ? sendJson(response, 200, OBJECT) : request.cut(),
+  )
+  const client = createKubeClient({ kubeconfig: kubeconfigText(server.url), patience: KUBECTL_PATIENCE })
+  cleanups.push(client.close)
+  expect(await client.get(CONFIG_MAPS, REF)).toEqual(OBJECT)
+  await expect(client.create(CONFIG_MAPS, OBJECT)).rejects.toMatchObject({ code: 'Unreachable' })
+  expect(server.requests).toHaveLength(3)
 })
 
 describe('a client of a guest', () => {

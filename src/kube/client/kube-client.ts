@@ -1,9 +1,11 @@
 /** Implements `KubeClient` by sending JSON over HTTPS to an API server. */
+
 import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { clientCurves } from '../../net/loopback-curves.ts'
 import { ProxyError, proxyFor } from '../../net/proxy.ts'
+import { PROXY_SCHEMES } from '../../net/proxy-agent.ts'
 import { systemCertificates } from '../../net/system-ca.ts'
 import { systemClock } from '../clock.ts'
 import type { DeleteOptions, KubeClient, ListOptions, ListResult, Patch, WatchEvent, WatchOptions } from './client.ts'
@@ -23,6 +25,7 @@ import {
   withQuery,
   writeQuery,
 } from './request-path.ts'
+import type { Patience } from './transport.ts'
 import { createTransport, type Transport } from './transport.ts'
 import { readWatch } from './watch-stream.ts'
 
@@ -46,8 +49,8 @@ export interface KubeClientOptions {
   readonly requestTimeoutMs?: number
   /** The size above which a response fails with `TooLarge`. It does not apply to the events of a watch. By default, there is no limit. */
   readonly maxResponseBytes?: number
-  /** The maximum number of attempts at a read while the server throttles it. The default is 4. */
-  readonly readAttempts?: number
+  /** The default suits a controller, which tries again by itself: four attempts, at most ten seconds apart. */
+  readonly patience?: Patience
   readonly console?: PluginConsole
 }
 
@@ -73,7 +76,10 @@ const CONTENT_TYPES: Readonly<Record<Patch['type'], string>> = {
 }
 
 const DEFAULT_TIMEOUT_MS = 30_000
-const DEFAULT_READ_ATTEMPTS = 4
+const DEFAULT_PATIENCE: Patience = { attempts: 4, maxRetryAfterSeconds: 10 }
+
+/** The patience of a command, which has nobody to try again for it. kubectl also retries ten times. */
+export const KUBECTL_PATIENCE: Patience = { attempts: 11, maxRetryAfterSeconds: 120, repeatsCutReads: true }
 
 /**
  * Creates a client without sending any request yet.
@@ -83,7 +89,7 @@ export function createKubeClient(options: KubeClientOptions): ClosableKubeClient
   const connection = withEnvironment(connectionOf(options), options)
   const transport = createTransport({
     connection,
-    readAttempts: options.readAttempts ?? DEFAULT_READ_ATTEMPTS,
+    patience: options.patience ?? DEFAULT_PATIENCE,
     userAgent: options.userAgent ?? 'kobe',
     requestTimeoutMs: options.requestTimeoutMs ?? DEFAULT_TIMEOUT_MS,
     maxResponseBytes: options.maxResponseBytes ?? Number.POSITIVE_INFINITY,
@@ -134,13 +140,15 @@ function withEnvironment(
   try {
     // An in-cluster connection never uses a proxy. A pod's proxy is meant for outside hosts, and NO_PROXY rarely lists
     // the address of the pod's own API server.
-    return omitUndefined({ ...connection, server, trust, proxy: inCluster ? undefined : proxyFor(url, env) })
+    return omitUndefined({
+      ...connection,
+      server,
+      trust,
+      proxy: inCluster ? undefined : (connection.proxy ?? proxyFor(url, env, PROXY_SCHEMES)),
+    })
   } catch (cause) {
     if (!(cause instanceof ProxyError)) throw cause
-    throw new KubeconfigError(
-      `${cause.message}: add ${url.hostname} to NO_PROXY; for SOCKS also set proxy-url in the kubeconfig`,
-      { cause },
-    )
+    throw new KubeconfigError(`${cause.message}: correct it, or add ${url.hostname} to NO_PROXY`, { cause })
   }
 }
 

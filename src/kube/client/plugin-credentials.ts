@@ -1,5 +1,5 @@
-/** Uses `@kubernetes/client-node` to get the credentials of a kubeconfig's `auth-provider`, and the HTTP agent for its `proxy-url`. */
-import type { Agent, RequestOptions } from 'node:https'
+/** Uses `@kubernetes/client-node` to get the credentials of a kubeconfig's `auth-provider`. */
+import type { RequestOptions } from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Connection, type Credentials, KubeconfigError } from './connection.ts'
@@ -23,15 +23,6 @@ function pem(value: RequestOptions['cert'] | RequestOptions['key']): string | un
   return typeof value === 'string' || Buffer.isBuffer(value) ? value.toString() : undefined
 }
 
-/**
- * Removes `cert` and `key` from an agent's options. An agent's options override those of a request even if they are
- * undefined, which would drop the certificate from an exec plugin.
- */
-function withoutIdentity(agent: Agent): Agent {
-  const { cert: _cert, key: _key, ...options } = agent.options
-  return Object.assign(agent, { options })
-}
-
 /** Returns the current credentials from client-node, which caches a token and renews it when it expires. */
 async function ask(config: KubeConfig): Promise<Credentials> {
   const options: RequestOptions = {}
@@ -45,12 +36,10 @@ async function ask(config: KubeConfig): Promise<Credentials> {
   }
   const cert = pem(options.cert)
   const key = pem(options.key)
-  const proxied = config.getCurrentCluster()?.proxyUrl !== undefined
   return omitUndefined({
     headers: headersOf(options),
     cert,
     key,
-    agent: proxied && options.agent ? withoutIdentity(options.agent as Agent) : undefined,
   })
 }
 

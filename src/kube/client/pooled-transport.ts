@@ -2,10 +2,12 @@
  * Sends short requests over pooled undici connections. They are most of an operator's traffic, and node:https needs
  * more than twice the CPU for each. Watches and proxied requests use `stream-transport.ts` instead.
  */
+
 import { Client, type Dispatcher, Pool } from 'undici'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Cancellation, ConnectionFailure, ResponseTooLarge } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
+import { KEEP_ALIVE_PROBE_MS } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
 import type { SecureContextOf } from './secure-context.ts'
 
@@ -14,7 +16,6 @@ import type { SecureContextOf } from './secure-context.ts'
  * which may close connections silently.
  */
 const IDLE_CONNECTION_MS = 30_000
-const KEEP_ALIVE_PROBE_MS = 30_000
 const MAX_CONNECTIONS = 32
 
 interface KeptConnections {

@@ -8,6 +8,7 @@ import { nodeHttp } from '../../net/node-http.ts'
 import { throughProxy } from '../../net/proxy-agent.ts'
 import { type Cancellation, ConnectionFailure, ResponseTooLarge } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
+import { KEEP_ALIVE_PROBE_MS } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
 import { MIN_TLS_VERSION, type SecureContextOf } from './secure-context.ts'
 
@@ -35,8 +36,7 @@ export function createOwnConnections(
   const identityOf = (credentials: Credentials): ConnectionOptions => ({
     cert: credentials.cert,
     key: credentials.key,
-    // The shared TLS context is not used if the credentials bring their own agent, because it would override that agent's TLS options.
-    ...(credentials.agent === undefined && { secureContext: secureContextOf(credentials) }),
+    secureContext: secureContextOf(credentials),
   })
   return {
     open: (request, credentials, cancellation) =>
@@ -47,13 +47,12 @@ export function createOwnConnections(
           method: request.method,
           path: prefix + request.path,
           headers: headersOf(request, userAgent, credentials),
-          agent: credentials.agent ?? agent,
+          agent,
           ...(base.protocol === 'https:' ? { ...tls, ...identityOf(credentials) } : {}),
         })
-        outgoing.on('response', (response) => {
-          if (response.statusCode === 401) connection.rejected?.(credentials)
-          resolve(response)
-        })
+        // The probes keep a NAT gateway or a firewall from forgetting a quiet watch.
+        outgoing.setSocketKeepAlive(true, KEEP_ALIVE_PROBE_MS)
+        outgoing.on('response', resolve)
         outgoing.on('error', (error) => reject(new ConnectionFailure(error, outgoing.reusedSocket)))
         outgoing.end(request.body)
         cancellation.onCancel((reason) => outgoing.destroy(reason))
@@ -81,7 +80,7 @@ export function readAnswer(response: IncomingMessage, maxBytes: number, onData?:
     })
     response.on('error', reject)
     response.on('close', () => {
-      if (!response.complete) reject(new Error('the answer was cut'))
+      if (!response.complete) reject(Object.assign(new Error('the answer was cut'), { code: 'ECONNRESET' }))
     })
   })
 }

@@ -1,15 +1,27 @@
 /** Sends HTTP requests to one API server, adding credentials and a timeout, and choosing a pooled or a dedicated connection. */
+
 import type { IncomingMessage } from 'node:http'
+import { isDeepStrictEqual } from 'node:util'
 import { type Cancellation, sendAgain, underDeadline } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
-import { type HttpAnswer, type HttpRequest, requestName } from './http-request.ts'
+import { type HttpAnswer, type HttpRequest, isEviction, requestName } from './http-request.ts'
 import { createKeptConnections } from './pooled-transport.ts'
 import { unreachable } from './response-error.ts'
 import { shareSecureContext } from './secure-context.ts'
 import { createOwnConnections, readAnswer } from './stream-transport.ts'
 
+/** How long a client keeps trying one request. */
+export interface Patience {
+  /** The most attempts while the server answers with `Retry-After`. */
+  readonly attempts: number
+  /** The longest `Retry-After` that the client waits for. A longer one is thrown to the caller. */
+  readonly maxRetryAfterSeconds: number
+  /** Whether a read is repeated if even a new connection is cut. A client with other servers to turn to does not wait for that. */
+  readonly repeatsCutReads?: boolean
+}
+
 export interface Transport {
-  readonly readAttempts: number
+  readonly patience: Patience
   /** Returns a counter that grows whenever response data arrives. Data on watch streams is not counted. */
   arrivals(): number
   /**
@@ -25,13 +37,16 @@ export interface Transport {
   close(): void
 }
 
-interface TransportOptions extends Pick<Transport, 'readAttempts'> {
+interface TransportOptions extends Pick<Transport, 'patience'> {
   readonly connection: Connection
   readonly userAgent: string
   /** The timeout for one request and its response. */
   readonly requestTimeoutMs: number
   readonly maxResponseBytes: number
 }
+
+const statusOf = (response: HttpAnswer | IncomingMessage): number | undefined =>
+  'text' in response ? response.status : response.statusCode
 
 export function createTransport(options: TransportOptions): Transport {
   const { connection, userAgent, requestTimeoutMs: timeoutMs, maxResponseBytes } = options
@@ -79,30 +94,45 @@ export function createTransport(options: TransportOptions): Transport {
   ): Promise<HttpAnswer> => {
     // The check is repeated here, because the client may have been closed during a retry or a slow credential lookup.
     refuseWhenClosed(request)
-    if (credentials.agent ?? connection.proxy)
-      return await readAnswer(await own.open(request, credentials, cancellation), maxResponseBytes, cancellation.onData)
-    const answer = await kept.send(request, credentials, cancellation)
-    if (answer.status === 401) connection.rejected?.(credentials)
-    return answer
+    if (connection.proxy === undefined) return await kept.send(request, credentials, cancellation)
+    return await readAnswer(await own.open(request, credentials, cancellation), maxResponseBytes, cancellation.onData)
+  }
+  /** Calls `send` with the current credentials, and once more if the server rejects them and there are newer ones. */
+  const renewing = async <R extends HttpAnswer | IncomingMessage>(
+    request: HttpRequest,
+    send: (credentials: Credentials) => Promise<R>,
+  ): Promise<R> => {
+    refuseWhenClosed(request)
+    const credentials = await credentialsFor(request)
+    const response = await send(credentials)
+    if (statusOf(response) !== 401) return response
+    connection.rejected?.(credentials)
+    // A login can take minutes, after which the drain's reasons for an eviction may no longer hold.
+    if (isEviction(request)) return response
+    const renewed = await credentialsFor(request)
+    if (isDeepStrictEqual(renewed, credentials)) return response
+    if (!('text' in response)) response.destroy()
+    return await send(renewed)
   }
   return {
-    readAttempts: options.readAttempts,
+    patience: options.patience,
     arrivals: () => arrivals,
-    async send(request) {
-      refuseWhenClosed(request)
-      const credentials = await credentialsFor(request)
-      const isRead = request.method === 'GET'
-      return underDeadline(limitsOf(request), (cancellation) =>
-        sendAgain(() => sendOnce(request, credentials, cancellation), { isRead, cancellation }),
-      )
-    },
+    send: (request) =>
+      renewing(request, (credentials) =>
+        underDeadline(limitsOf(request), (cancellation) =>
+          sendAgain(() => sendOnce(request, credentials, cancellation), {
+            isRead: request.method === 'GET',
+            cancellation,
+          }),
+        ),
+      ),
     async open(request) {
-      refuseWhenClosed(request)
       const { signal } = request
-      const credentials = await credentialsFor(request)
       // The timeout covers only the wait for the response headers, because a watch's body stays open.
-      const response = await underDeadline(limitsOf(request), (cancellation) =>
-        own.open(request, credentials, cancellation),
+      const response = await renewing(request, (credentials) =>
+        underDeadline(limitsOf(request), (cancellation) =>
+          sendAgain(() => own.open(request, credentials, cancellation), { isRead: true, cancellation }),
+        ),
       )
       const end = (): void => {
         response.destroy()

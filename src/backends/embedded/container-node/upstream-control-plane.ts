@@ -41,7 +41,10 @@ export async function startUpstream(cluster: Cluster): Promise<NodeControlPlane>
   const ca = writeSetting(control, 'ca.crt', pki.caCert)
   await untilStarted('etcd', () => statSync(join(control.settings, ETCD_SOCKET)))
   startApiServer(cluster, { ca, accountKey })
-  const client = createKubeClient({ kubeconfig: await kubeconfigOf('manager', control), readAttempts: 1 })
+  const client = createKubeClient({
+    kubeconfig: await kubeconfigOf('manager', control),
+    patience: { attempts: 1, maxRetryAfterSeconds: 0 },
+  })
   await untilStarted('kube-apiserver', () => client.raw('GET', '/readyz'))
   client.close()
   async function start(program: string, flags: Flags): Promise<void> {

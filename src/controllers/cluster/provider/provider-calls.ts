@@ -4,6 +4,7 @@ import { backoffMs } from '../../../base/backoff.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import { isProviderError, ProviderError } from '../../../providers/provider.ts'
+import { NoClusterApi } from '../../../providers/with-cluster-api.ts'
 
 export type CallResult<T> =
   | { readonly value: T; readonly error?: undefined }
@@ -82,7 +83,7 @@ export class ProviderCalls {
   #failed(call: string, error: ProviderError): CallResult<never> {
     if (error.code === 'Throttled')
       this.#throttled = { until: this.clock.monotonic() + (error.retryAfterMs ?? DEFAULT_THROTTLE_MS), error }
-    this.#log.warn({ call, code: error.code, err: error }, 'provider call failed')
+    if (!(error instanceof NoClusterApi)) this.#log.warn({ call, code: error.code, err: error }, 'provider call failed')
     return { error }
   }
 }

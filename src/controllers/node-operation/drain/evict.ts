@@ -100,8 +100,8 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
       return has('DisruptionBudget') ? 'Budget' : 'Throttled'
     case 'Forbidden':
       return forbidden(error, has('NamespaceTerminating'))
+    // The next attempt has renewed credentials.
     case 'Unauthorized':
-      return 'Forbidden'
     case 'Unreachable':
     case 'Timeout':
       return 'NoAnswer'

@@ -1,0 +1,51 @@
+/** Reads the fields of a parsed kubeconfig, and the files that they name. */
+
+import { readFileSync } from 'node:fs'
+import { isAbsolute, join } from 'node:path'
+import { decodeText } from '../../base/text-encoding.ts'
+import { KubeconfigError } from './connection.ts'
+
+export type Fields = Record<string, unknown>
+
+export interface KubeconfigSource {
+  /** The YAML or JSON text. */
+  readonly text: string
+  /** The folder against which relative file names are resolved. The default is the working directory. */
+  readonly directory?: string
+}
+
+export function fieldsOf(value: unknown): Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : {}
+}
+
+export function text(fields: Fields, name: string): string | undefined {
+  const value = fields[name]
+  return typeof value === 'string' && value !== '' ? value : undefined
+}
+
+export interface Reader {
+  path(file: string): string
+  /**
+   * Returns the PEM text from the base64 field `<name>-data`, or from the file that the field `<name>` names. Returns
+   * undefined if neither is set.
+   */
+  pem(fields: Fields, name: string): string | undefined
+}
+
+export function readerOf(directory: string | undefined): Reader {
+  const path = (file: string): string => (isAbsolute(file) || directory === undefined ? file : join(directory, file))
+  return {
+    path,
+    pem(fields, name) {
+      const data = text(fields, `${name}-data`)
+      if (data !== undefined) return Buffer.from(data, 'base64').toString('utf8')
+      const file = text(fields, name)
+      if (file === undefined) return undefined
+      try {
+        return decodeText(readFileSync(path(file))).text
+      } catch (cause) {
+        throw new KubeconfigError(`kubeconfig: ${name}: cannot read ${path(file)}`, { cause })
+      }
+    },
+  }
+}
