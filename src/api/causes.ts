@@ -28,7 +28,9 @@ export const withoutCodes = (message: string): string =>
 export type Driver = 'operator' | 'maintain' | 'retire'
 
 const byBudget = (pods: string, budgets: string): string =>
-  `${budgets ? `budget ${budgets}` : 'a budget'} allows no eviction of ${pods}`
+  budgets.includes(', ')
+    ? `budgets ${budgets} allow no eviction of ${pods}`
+    : `${budgets ? `budget ${budgets}` : 'a budget'} allows no eviction of ${pods}`
 const byWebhook = (pods: string): string => `a webhook denies the eviction of ${pods}`
 
 /** The message for each reason why pods remain on a node during a drain or its preview, ordered from most to least serious. */
@@ -40,7 +42,8 @@ const DRAIN_CAUSES = {
   DaemonSetUnknown: (pods) => `the DaemonSet of ${pods} cannot be read`,
   WebhookDenied: byWebhook,
   Denied: byWebhook,
-  ZeroBudget: (pods, budgets) => `budget ${budgets} never allows an eviction of ${pods}`,
+  ZeroBudget: (pods, budgets) =>
+    `${budgets.includes(', ') ? `budgets ${budgets} never allow` : `budget ${budgets} never allows`} an eviction of ${pods}`,
   ClosedBudget: byBudget,
   BudgetExhausted: byBudget,
   DoNotDisrupt: (pods) => `the annotation do-not-disrupt protects ${pods}`,
@@ -71,6 +74,8 @@ export const rankOfCause = (reason: DrainCause['reason']): number => Object.keys
 /** Reports whether a cause is a normal part of a healthy drain. Such a cause is not shown as something that the drain waits for. */
 export const isRoutine = ({ reason }: Cause): boolean => reason === 'Terminating' || reason === 'NotTried'
 
+const FIND_ROOM =
+  "find out why no node takes the placeholders, also from the autoscaler's log and the Events of its pools"
 const REPAIR_NODES = 'repair or remove the nodes that are down'
 const REPAIR_PODS = 'find out with `kubectl describe pod` why those pods do not run, and repair that'
 
@@ -84,7 +89,8 @@ const RETIREMENT_REMEDIES: Readonly<Record<string, string | undefined>> = {
   NodeTimeout: 'remove what the node waits for, or raise --node-timeout',
   OldPoolGrows:
     'keep the old pool from growing, and retire its new nodes too with --abort and a new run; or accept them with --resume --allow-pool-growth',
-  NoReplacement: 'find out why the scaling group adds no working node, or raise --node-timeout',
+  NoReplacement:
+    'find out why the scaling group adds no working node, or raise --node-timeout; cordon a broken new node, because it takes other pods',
   DaemonSetsNotReady: undefined,
 }
 
@@ -110,12 +116,10 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
       'add a node, relax the constraints of the pods, or accept the outage with --allow-no-room; if an autoscaler adds nodes, use --make-room',
   },
   RoomPending: {
-    operator:
-      "find out from the autoscaler's log and the Events of its pools why no node came, or raise spec.nodeTimeout",
-    maintain:
-      "find out from the autoscaler's log and the Events of its pools why no node came, or raise --node-timeout",
+    operator: `${FIND_ROOM}, or raise spec.nodeTimeout`,
+    maintain: `${FIND_ROOM}, or raise --node-timeout`,
   },
-  PodsPending: REPAIR_PODS,
+  PodsPending: 'add a node if those pods lack room, or find out with `kubectl describe pod` why they do not run',
   PodsFailing: REPAIR_PODS,
   PodsNotReady: REPAIR_PODS,
   DamageRemains: 'repair the workload, or add --accept-damage',
@@ -132,7 +136,7 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
   DaemonSetsNotReady: 'read the log of that pod',
   LocalData: 'move the data and delete the volume, or accept its loss with --discard-volume',
   NodeTimeout: {
-    operator: "look at the machine's console, and repair it",
+    operator: "look at the machine's console, and repair it; uncordon a new node that is cordoned",
     maintain: 'check the node, or add --no-reboots if the command does not reboot it',
   },
   HookFailed: "read the log of the hook's Job",

@@ -2,8 +2,10 @@
  * Tells a person what to do about a node operation that has failed or is frozen. The CLI, the report, the list of what
  * needs attention, the notifications and the web page all use this advice, so that they cannot disagree.
  */
+
 import { remedyFor } from './causes.ts'
 import type { NodeOperationSpec } from './v1alpha1/node-operation.ts'
+import { NodeReason } from './v1alpha1/node-reasons.ts'
 
 /**
  * The facts about an operation that decide its remedy. The fields are named as in the HTTP API, so that a client can
@@ -30,7 +32,10 @@ export function remedyOf(operation: RemedySubject): Remedy | undefined {
   const { cluster, phase, reason, refused, cancelRequested } = operation
   if (refused) return { advice: 'correct what the message names, and repeat the request' }
   if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFreeze(cluster, reason)
-  return phase === 'Failed' ? { advice: adviceFor(reason), command: resumeCommand(operation) } : undefined
+  // A scale-down has made no change that could be corrected.
+  const isSuspectTarget = operation.type === 'Scale' && reason === NodeReason.NodeSuspect
+  const advice = isSuspectTarget ? 'repair and uncordon the suspect node, or replace it' : adviceFor(reason)
+  return phase === 'Failed' ? { advice, command: resumeCommand(operation) } : undefined
 }
 
 export const remedyOfFreeze = (cluster: string, reason: string | undefined): Required<Remedy> => ({

@@ -52,10 +52,9 @@ export class Placeholders {
     if (this.#refusal && this.#clock.monotonic() >= this.#refusal.at + RETRY_MS) this.#refusal = undefined
     try {
       await this.#tryOnce(session.client, makeRoom)
-      const labelSelector = `${COMPONENT_LABEL}=${PLACEHOLDER_COMPONENT},${Label.placeholderFor}`
-      const { items } = await session.client.list(JOBS, { namespace: makeRoom.namespace, labelSelector })
+      const jobs = await listJobs(session.client, makeRoom)
       const pods = podsOf(session, PLACEHOLDER_COMPONENT).filter((pod) => pod.metadata.namespace === makeRoom.namespace)
-      return { placeholders: pair(items, pods), placeholderError: this.#error() }
+      return { placeholders: pair(jobs, pods), placeholderError: this.#error() }
     } catch (error) {
       if (!isKubeError(error)) throw error
       const message = `the placeholders could not be read: ${truncate(error.message)}`
@@ -77,26 +76,47 @@ export class Placeholders {
 
   async #tryOnce(client: KubeClient, makeRoom: MakeRoom): Promise<void> {
     if (this.#isAllowed || this.#refusal) return
-    const job = renderPlaceholder(makeRoom, SAMPLE, {}, this.#clock.now())
-    const absent = { metadata: { namespace: makeRoom.namespace, name: job.metadata.name ?? '', uid: 'sample' } }
     await this.#noteRefusal(async () => {
-      await createJob(client, job, { dryRun: true })
-      await extend(client, absent, 1)
-      await deleteJob(client, absent)
+      await tryPlaceholder(client, makeRoom, this.#clock.now())
       this.#isAllowed = true
     })
   }
 
   async #noteRefusal(request: () => Promise<void>): Promise<void> {
-    try {
-      await request()
-    } catch (error) {
-      // NotFound is about the namespace here, because the requests about a single Job ignore it.
-      if (!isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')) throw error
-      const message = `the cluster refuses the placeholders, which need the Role kobe-make-room: ${truncate(error.message)}`
-      this.#refusal = { message, at: this.#clock.monotonic() }
-    }
+    await request().catch((error: unknown) => {
+      this.#refusal = { message: describeRefusal(error), at: this.#clock.monotonic() }
+    })
   }
+}
+
+/** Makes each kind of write of a placeholder without any effect. @throws KubeError if the cluster refuses one. */
+export async function tryPlaceholder(client: KubeClient, makeRoom: MakeRoom, now: number): Promise<void> {
+  const job = renderPlaceholder(makeRoom, SAMPLE, {}, now)
+  const absent = { metadata: { namespace: makeRoom.namespace, name: job.metadata.name ?? '', uid: 'sample' } }
+  await createJob(client, job, { dryRun: true })
+  await extend(client, absent, 1)
+  await deleteJob(client, absent)
+}
+
+/** Says why the cluster has refused a placeholder. @throws the error if it is no refusal. */
+export function describeRefusal(error: unknown): string {
+  // NotFound is about the namespace here, because the requests about a single Job ignore it.
+  if (!isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')) throw error
+  const role = error.code === 'Forbidden' ? ', which need the Role kobe-make-room' : ''
+  return `the cluster refuses the placeholders${role}: ${truncate(error.details.message ?? error.message)}`
+}
+
+const listJobs = async (client: KubeClient, { namespace }: MakeRoom): Promise<Job[]> =>
+  (
+    await client.list(JOBS, {
+      namespace,
+      labelSelector: `${COMPONENT_LABEL}=${PLACEHOLDER_COMPONENT},${Label.placeholderFor}`,
+    })
+  ).items
+
+/** Deletes the placeholders that a killed process has left, for which an autoscaler would otherwise still add machines. */
+export async function deletePlaceholders(client: KubeClient, makeRoom: MakeRoom): Promise<void> {
+  for (const job of await listJobs(client, makeRoom)) await deleteJob(client, job)
 }
 
 async function extend(

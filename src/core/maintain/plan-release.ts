@@ -75,7 +75,10 @@ function staysProtected(node: Node, end: RunEnd): boolean {
   const { record, isFinal, givesBack } = end
   if (staysRetired(node, end)) return !isFinal || record?.options.makeRoom === true
   if (isRetired(node)) return !givesBack?.has(node.metadata.name)
-  return !isFinal && suspicionOf(node, MAINTENANCE_OWNER) === 'Cordoned'
+  const suspectedBy = node.metadata.annotations?.[Annotation.suspectedBy]
+  return (
+    suspectedBy !== undefined && node.spec?.unschedulable === true && (!isFinal || suspectedBy !== MAINTENANCE_OWNER)
+  )
 }
 
 /** Returns which guards (protection from autoscalers, exclusion from load balancers) to remove from the node. */

@@ -39,8 +39,7 @@ export const RUN_RIGHTS: readonly Right[] = rightsIn(
 )
 
 /** Returns the further permissions of a run with `--make-room`, in the namespace of its placeholders. */
-export const roomRights = (room: MakeRoom | undefined): Right[] =>
-  room ? rightsOf({ set: 'make-room', namespace: room.namespace }) : []
+export const roomRights = ({ namespace }: MakeRoom): Right[] => rightsOf({ set: 'make-room', namespace })
 
 export function describeRight({ verb, target, access }: Right): string {
   const namespace = 'resourceAttributes' in access ? access.resourceAttributes['namespace'] : undefined

@@ -35,10 +35,14 @@ function markedUntil(node: Node, by: 'run' | 'operator'): number {
 const isOperatorAtWork = (nodes: readonly Node[], now: number): boolean =>
   nodes.some((node) => markedUntil(node, 'operator') > now)
 
+/** Reports whether the node keeps its protection from autoscalers although no operation is running. */
+const staysGuarded = (node: Node): boolean =>
+  isRetired(node) || node.metadata.annotations?.[Annotation.suspectedBy] !== undefined
+
 /** Reports whether the node has taints or annotations from a rollout. These remain between batches, when no owner annotation is set. */
 export const hasTraces = (node: Node): boolean =>
   hasRotationTaint(idleFacts(node)) ||
-  [...(isRetired(node) ? [] : [Annotation.scaleDownDisabledBy]), RUN_MARKS.cordon, RUN_MARKS.mark].some(
+  [...(staysGuarded(node) ? [] : [Annotation.scaleDownDisabledBy]), RUN_MARKS.cordon, RUN_MARKS.mark].some(
     (key) => node.metadata.annotations?.[key] !== undefined,
   )
 

@@ -16,6 +16,7 @@ import { withFinishedNodes } from '../../core/maintain/command-stage.ts'
 import { hasRebooted } from '../../core/maintain/node-changes.ts'
 import type { CommandOutcome, RunRecord } from '../../core/maintain/record.ts'
 import { resumedStatus } from '../../core/maintain/resume.ts'
+import { isSubjectOf } from '../../core/maintain/retirement-stage.ts'
 import { renderCluster, renderOperation, requestOf } from '../../core/maintain/run-objects.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
 import { MAINTAINED_CLUSTER } from '../../core/nodes/state/command.ts'
@@ -150,6 +151,13 @@ export class OperationRunner {
   /** Whether the operation has ended and has released its nodes. */
   get isOver(): boolean {
     return this.operation !== undefined && hasEnded(this.operation) && lockOf(this.cluster) === undefined
+  }
+
+  /** Whether the Node for which the command has run still exists. */
+  hasNode(name: string): boolean {
+    const node = this.#session?.nodes.get(undefined, name)
+    const command = this.#options.store.record.commands.get(name)
+    return node !== undefined && command !== undefined && isSubjectOf(command, node)
   }
 
   hasRebooted(name: string): boolean {

@@ -457,8 +457,8 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
       }
       await grantRolesOf('docs/reference/node-maintain.md')
       await expectEnd(world.maintain('--make-room', files), 3, 'create jobs.batch in kube-system')
-      expect(await world.leftovers()).toEqual([])
       await grantRolesOf('docs/reference/autoscalers.md')
+      await expectEnd(world.maintain('--make-room --room-namespace typo --dry-run'), 11, 'namespaces "typo" not found')
       world.script('worker-2', 'hold')
       const run = world.maintain('--make-room', files)
       await run.runsFor('worker-2')

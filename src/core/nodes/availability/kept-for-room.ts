@@ -9,8 +9,9 @@ import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { podsNeedingRoom } from '../limits/room.ts'
 import type { Placeholder, PlaceholderJob } from '../room-facts.ts'
-import { awaitsAutoscaler, makesRoom, unboundPlaceholders } from '../state/make-room.ts'
+import { awaitsAutoscaler, isInOldPool, makesRoom, unboundPlaceholders } from '../state/make-room.ts'
 import type { Problem } from '../state/problem.ts'
+import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { displacedPods } from './evicted-pods.ts'
 import type { Kept } from './eviction-rules.ts'
@@ -36,6 +37,9 @@ export function missingRoom(facts: RunFacts): Problem | undefined {
 
 function describeWait(facts: RunFacts, unbound: readonly Placeholder[]): string {
   const [failure] = unbound.flatMap(({ pod }) => (pod && schedulingFailureOf(pod)) ?? [])
+  const inOldPool = facts.observed.members.filter((member) => isInOldPool(facts.observed, member))
+  if (failure !== undefined && inOldPool.length > 0)
+    return `${named(inOldPool)} joined, but with the labels of the old pool`
   if (failure !== undefined) return `no autoscaler has answered, and the scheduler reports: ${failure}`
   const isMisplaced = lackingRoom(facts).some(
     ({ metadata }) => facts.observed.placeholders?.get(metadata.uid)?.pod?.spec?.nodeName,

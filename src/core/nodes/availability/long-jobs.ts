@@ -100,7 +100,10 @@ export function jobsProblem(facts: RunFacts, members: readonly ClusterNode[]): P
   if (busy.length === 0) return undefined
   const jobs = someOf(busy.flatMap(({ workload }) => workload?.longJobs ?? []))
   const until = formatTimestamp(Math.max(...busy.map((member) => postponedUntil(facts, member))))
-  return { reason: NodeReason.WaitingForJobs, message: `${jobs} on ${named(busy)} may run until ${until}` }
+  return {
+    reason: NodeReason.WaitingForJobs,
+    message: `${jobs} on ${named(busy)} may run until ${until}, before Kobe drains`,
+  }
 }
 
 /** Returns the step that waits for the long jobs on these nodes. The wait has its own deadline, so `nodeTimeout` does not apply. */

@@ -5,6 +5,9 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
+import { podName } from '../../drain/pod.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { displacedPods } from '../availability/evicted-pods.ts'
 import { describeUnsoundNodes } from '../availability/proof/watched-nodes.ts'
 import { damageAfter } from '../availability/records/damage.ts'
 import { describeDeletedPods } from '../availability/records/forced-pods.ts'
@@ -24,6 +27,7 @@ import { activeChecks } from '../state/checks.ts'
 import { describeLedger, isUnclear, settledLedger } from '../state/ledger.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { fitStatus } from '../state/outcome.ts'
+import { overridesOf } from '../state/overrides.ts'
 import { named } from '../state/problem.ts'
 import type { Profile } from '../state/profile.ts'
 import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
@@ -268,6 +272,7 @@ const otherInterruptions = (facts: RunFacts): string[] => [
   ...describeDeletedPods(facts),
   ...titled('Ended while running', endedJobs(facts)),
   ...titled('Preempted', preemptedWorkloads(facts)),
+  ...titled('Pending for lack of room', strandedPods(facts)),
   ...titled('Uncordoned too early by somebody else', facts.lock.lostCordons?.map(nameWithPods) ?? []),
   ...titled(
     'DaemonSet pods that could not be stopped first',
@@ -275,5 +280,9 @@ const otherInterruptions = (facts: RunFacts): string[] => [
   ),
   ...titled('Not waited for', notAwaited(facts)),
 ]
+
+/** Returns the pods that an override has let the operation leave without a node. Otherwise they would be its failure. */
+const strandedPods = (facts: RunFacts): string[] =>
+  overridesOf(facts.observed).allowNoRoom ? displacedPods(facts).filter(schedulingFailureOf).map(podName) : []
 
 const preemptedWorkloads = ({ lock }: RunFacts): string[] => [...new Set(lock.preempted?.map(({ name }) => name))]

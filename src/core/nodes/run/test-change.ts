@@ -12,12 +12,14 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Suspicion } from '../../../api/v1alpha1/proof-status.ts'
 import { plural } from '../../../base/plural.ts'
 import { controllerKey, podName, refOfPod } from '../../drain/pod.ts'
+import { podsByService } from '../../drain/services.ts'
 import { createdAt } from '../availability/pod-health.ts'
 import { type PodSet, setsOf } from '../availability/pod-sets.ts'
 import { soakMs } from '../availability/proof/proof.ts'
 import { hasFailedSoaks, hasPassedSoak, movedPodsOnTargets } from '../availability/proof/service-soak.ts'
 import { targetNodes } from '../availability/proof/targets.ts'
 import { witnessesOf, workloadsOnTrial } from '../availability/proof/untried.ts'
+import { podWebhooks } from '../availability/webhooks.ts'
 import { disturbedWorkloads, shortfall } from '../availability/workload-health.ts'
 import { isReadyPod, nodeNameOf, workloadOfPod } from '../availability/workloads.ts'
 import { taintOnly } from '../neighbours/node-labels.ts'
@@ -83,11 +85,32 @@ function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
     (pod) =>
       createdAt(pod) < momentOf(suspicion.movingSince, 0) || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none',
   )
-  const steps = [cordonSuspects(facts, suspicion, pinned), taintOnly(facts, changed), nextEvictions(facts, due)]
+  const steps = [
+    cordonSuspects(facts, suspicion, pinned),
+    taintOnly(facts, changed),
+    nextEvictions(facts, webhooksLast(facts, due, isShort)),
+  ]
   return {
     ...waitingFor(facts, `${suspicion.cause}; moving pods off ${named(nodes)}, to see whether that helps`),
     actions: movable.length === 0 ? [] : (steps.find(({ length }) => length > 0) ?? []),
   }
+}
+
+/**
+ * Leaves out the pods of admission webhooks until the other pods have moved and are Ready. Their successors would
+ * otherwise be refused, or be created without their sidecars.
+ */
+function webhooksLast(
+  { observed: { scheduling } }: RunFacts,
+  pods: readonly TrimmedPod[],
+  isShort: boolean,
+): readonly TrimmedPod[] {
+  const serving = new Set(
+    scheduling &&
+      podWebhooks(scheduling).flatMap(({ service }) => (service && podsByService(scheduling).get(service)) ?? []),
+  )
+  const others = pods.filter((pod) => !serving.has(pod))
+  return others.length > 0 || isShort ? others : pods
 }
 
 /**

@@ -54,12 +54,12 @@ export function holding(kind: OperationHold['kind'], { reason, message: cause }:
 
 export const aboutNode = (name: string, uid?: string): Note['about'] => omitUndefined({ kind: 'Node', name, uid })
 
-/** Reports the nodes of a batch that someone else has cordoned. */
+/** Reports the nodes of a batch that this operation did not cordon. */
 export function foreignCordonNotes(nodes: readonly NodeFacts[]): Note[] {
   return nodes
     .filter(({ cordon, suspect }) => cordon === 'foreign' && suspect === undefined)
     .map(({ name, uid }) => {
-      const message = `${name} was cordoned by somebody else: Kobe will not uncordon it`
+      const message = `${name} was already cordoned: Kobe will not uncordon it`
       return note(NodeReason.ForeignCordon, message, 'Info', aboutNode(name, uid))
     })
 }

@@ -2,8 +2,10 @@
 
 import { CONFIG_MAPS } from '../../../../api/builtin/core.ts'
 import type { Node } from '../../../../api/builtin/node.ts'
+import { deletePlaceholders } from '../../../../controllers/node-operation/placeholders.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
-import { isFinished, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../../../../core/maintain/record.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { sameStatus } from '../../../../core/status-equality.ts'
 import { deleteExact } from '../../../../kube/delete-exact.ts'
@@ -29,6 +31,8 @@ import {
 interface Leftovers {
   readonly damage: readonly string[]
   readonly unverified: readonly string[]
+  /** The nodes in service that have had the same command as a suspect node. */
+  readonly sameChange?: readonly string[]
   /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
   readonly givenBack?: readonly string[]
   /** The nodes in `givenBack` for which the user's command has already started. */
@@ -43,15 +47,20 @@ function leftoversOf({ request }: Session, record: RunRecord | undefined, nodes:
   const unverified = (operation?.watched ?? unverifiedNodes)
     .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)))
     .map(({ name }) => name)
-  return { damage: short, unverified }
+  const suspects = nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
+  const changed = [...((suspects.length > 0 && record?.commands) || [])].filter(([, command]) => isFinished(command))
+  const sameChange = changed.map(([name]) => name).filter((name) => !suspects.includes(name))
+  return { damage: short, unverified, ...(sameChange.length > 0 && { sameChange }) }
 }
 
-function warningsOf({ damage, unverified, commanded = [] }: Leftovers): string[] {
+function warningsOf({ damage, unverified, sameChange = [], commanded = [] }: Leftovers): string[] {
   return [
     damage.length > 0 &&
       `When the run stopped, these had not recovered: ${damage.join(', ')}. Check them, because no run waits for them after an abort.`,
     unverified.length > 0 &&
       `When the run stopped, the change of ${unverified.join(', ')} was not verified. Check that, because an abort returns uncordoned nodes to the load balancers.`,
+    sameChange.length > 0 &&
+      `The command that has probably broken a node has also run on ${sameChange.join(', ')}. Repair those too, because no run remembers them after an abort.`,
     commanded.length > 0 &&
       `A command has started for ${commanded.join(', ')}. If it has terminated a machine, delete that Node, because an abort uncordons it too.`,
   ].filter((warning) => warning !== false)
@@ -98,6 +107,8 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
       const end = { record, isFinal: true, givesBack, now: Date.now() }
       const unreleased = await releaseNodes(client, await listNodes(client), end)
       if (unreleased.length > 0) throw unreleasedError(session, unreleased)
+      const room = record && roomOf(record.options)
+      if (room !== undefined) await deletePlaceholders(client, room)
       if (stored !== undefined)
         await deleteExact(client, CONFIG_MAPS, stored.object.metadata, stored.object.metadata.uid)
     })
@@ -106,7 +117,10 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned, ...leftovers }, () => {
     for (const line of describeAbort(session, hasRun, leftovers)) output.line(line)
     printCordoned(context, cordoned)
-    if (cordoned.length > 0) output.line('Check each of these nodes, and then run `kubectl uncordon` for it.')
+    if (cordoned.length > 0)
+      output.line(
+        'Check each of these nodes, and then run `kubectl uncordon` for it. An autoscaler may now remove them.',
+      )
   })
   return EXIT.ok
 }

@@ -9,9 +9,11 @@ import { delimiter } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
 import { parseDuration } from '../../../../api/duration.ts'
 import { hasReadyCondition } from '../../../../api/node-facts.ts'
+import type { MakeRoom } from '../../../../api/v1alpha1/make-room.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
+import { describeRefusal, tryPlaceholder } from '../../../../controllers/node-operation/placeholders.ts'
 import type { Right } from '../../../../core/doctor/rights.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
 import { nodesByName } from '../../../../core/maintain/node-changes.ts'
@@ -112,12 +114,20 @@ async function requireRights({ cluster, context: { signal } }: Session, rights: 
   })
 }
 
+async function requirePlaceholders(session: Session, room: MakeRoom | undefined): Promise<void> {
+  if (room === undefined) return
+  await requireRights(session, roomRights(room))
+  await tryPlaceholder(session.cluster.client, room, clock.now()).catch((error: unknown) => {
+    throw refusal('no room can be made', describeRefusal(error), 'remove the cause, or choose another --room-namespace')
+  })
+}
+
 async function planAndRun(asked: Session, stored: StoredRun | undefined, choice: ClusterChoice): Promise<ExitCode> {
   const session = { ...asked, request: withChangedRetried(asked.request, stored?.record) }
   const { context, request, cluster, lock } = session
   const nodes = await listNodes(cluster.client)
   const record = request.mode === 'start' ? newRecord(request, stored, nodes) : recordToResume(request, stored, nodes)
-  await requireRights(session, roomRights(roomOf(record.options)))
+  await requirePlaceholders(session, roomOf(record.options))
   const store = new RunStore(cluster.client, lock, record, stored)
   const checks = new RunChecks(session, record.options, clusterVariables(choice, cluster))
   const ending = new AbortController()

@@ -67,12 +67,17 @@ export function printRunResult(run: Run, result: RunResult, ended: OperationView
   printRetired(run, result, ended)
 }
 
-function printRetired({ context: { output }, store }: Run, result: RunResult, ended: OperationView | undefined): void {
+function printRetired(run: Run, result: RunResult, ended: OperationView | undefined): void {
+  const {
+    context: { output },
+    store,
+  } = run
   const { deletable, joined, done, resumable } = result
   if (deletable === undefined || done.length === 0) return
   if (ended?.phase === 'Succeeded' && !resumable)
     for (const line of describeDeletable({ deletable, joined }, store.record.options)) output.say('', line)
-  else output.say('', 'The nodes that are done stay cordoned. Delete none before the run has succeeded.')
+  else if (done.some((node) => run.runner.hasNode(node)))
+    output.say('', 'The nodes that are done stay cordoned. Delete none before the run has succeeded.')
 }
 
 /**
