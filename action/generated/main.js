@@ -346,16 +346,16 @@ var init_system_ca = __esmMin((() => {
 	});
 }));
 // src/net/proxy.ts
-function proxyFor(url, env) {
+function proxyFor(url, env, schemes = ["http", "https"]) {
 	const read = (name) => env[name] || env[name.toLowerCase()];
 	const variable = url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY";
 	const value = read(variable);
 	if (!value) return void 0;
 	const exceptions = read("NO_PROXY")?.match(/[^\s,]+/g) ?? [];
 	if (isLoopback(url) || exceptions.some((entry) => matches(entry.toLowerCase(), url))) return void 0;
-	const text = value.includes("://") ? value : `http://${value}`;
-	if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text);
-	throw new ProxyError(`${variable} is not an http:// or https:// URL`);
+	const proxy = URL.parse(value.includes("://") ? value : `http://${value}`);
+	if (proxy !== null && schemes.includes(proxy.protocol.slice(0, -1))) return proxy;
+	throw new ProxyError(`${variable} is not an ${schemes.map((scheme) => `${scheme}://`).join(" or ")} URL`);
 }
 function matches(entry, url) {
 	if (entry === "*") return true;

@@ -3036,6 +3036,16 @@ spec:
                     minLength: 1
                     maxLength: 253
                     type: string
+                failedChanges:
+                  description: Those of `failedNodes` that were drained, and whose change failed. The next operation tries one of them first.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 250
+                  type: array
+                  items:
+                    description: Node name.
+                    minLength: 1
+                    maxLength: 253
+                    type: string
                 daemonSets:
                   description: DaemonSets whose pods must be Ready on a replacement node before Kobe considers that node usable.
                   x-kubernetes-list-type: atomic

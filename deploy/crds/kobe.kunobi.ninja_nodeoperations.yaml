@@ -76,6 +76,12 @@ spec:
                   description: Allow taking down the cluster's only worker, which causes downtime.
                   type: boolean
                   default: false
+                orderBy:
+                  description: "For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values."
+                  minLength: 1
+                  maxLength: 317
+                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
+                  type: string
                 selector:
                   description: Selects the nodes that match all given criteria.
                   type: object
@@ -308,6 +314,10 @@ spec:
                   message: "allowLastWorker is immutable: cancel this operation and create another"
                   reason: FieldValueForbidden
                   fieldPath: .allowLastWorker
+                - rule: has(self.orderBy) == has(oldSelf.orderBy) && (!has(self.orderBy) || self.orderBy == oldSelf.orderBy)
+                  message: "orderBy is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .orderBy
                 - rule: has(self.selector) == has(oldSelf.selector) && (!has(self.selector) || self.selector == oldSelf.selector)
                   message: "selector is immutable: cancel this operation and create another"
                   reason: FieldValueForbidden
@@ -846,6 +856,41 @@ spec:
                     isChangeInDoubt:
                       description: Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
                       type: boolean
+                    formerSettings:
+                      description: "After a failed rollout: the settings that the unchanged nodes still have."
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: The settings of one group. Those that need no change are absent.
+                        type: object
+                        properties:
+                          group:
+                            description: Name of the group.
+                            minLength: 1
+                            maxLength: 63
+                            type: string
+                          offering:
+                            description: The machine size.
+                            maxLength: 255
+                            type: string
+                          rootDiskSizeGB:
+                            description: The size of the root disk. Absent if a disk has already grown, because none can shrink.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                          affinityGroups:
+                            description: The affinity groups.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 64
+                            type: array
+                            items:
+                              description: Name of a group.
+                              maxLength: 255
+                              type: string
+                        required:
+                          - group
                     leftOut:
                       description: Nodes that the operation left out.
                       x-kubernetes-list-type: atomic

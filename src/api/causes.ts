@@ -19,7 +19,15 @@ export const causeKey = ({ reason, objects = [] }: Cause): string => [reason, ..
  * reason codes, because scripts match them.
  */
 export const withoutCodes = (message: string): string =>
-  message.replace(/(?<=^|\. |Earlier: )(\w+): /g, (start, word) => (Object.hasOwn(NodeReason, word) ? '' : start))
+  message.replace(/(?<=^|\. |Earlier: |frozen: )(\w+): /g, (start, word) =>
+    Object.hasOwn(NodeReason, word) ? '' : start,
+  )
+
+/** Returns each distinct message once, after the names of the nodes that share it. */
+export const byCause = (nodes: readonly { readonly name: string; readonly message: string }[]): string[] =>
+  [...Map.groupBy(nodes, ({ message }) => message)].map(
+    ([message, same]) => `${same.map(({ name }) => name).join(', ')}: ${message}`,
+  )
 
 /**
  * The program that runs a node operation. Remedies differ by driver, because `kobe node maintain` and `kobe node
@@ -140,6 +148,7 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
     maintain: 'check the node, or add --no-reboots if the command does not reboot it',
   },
   HookFailed: "read the log of the hook's Job",
+  Restored: 'remove the cause at the provider, such as a lack of capacity',
   StartFailed: 'free some capacity at the provider',
   InsufficientCapacity: 'free some capacity at the provider',
   HealthCheckFailing: {

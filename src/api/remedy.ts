@@ -3,21 +3,27 @@
  * needs attention, the notifications and the web page all use this advice, so that they cannot disagree.
  */
 
+import { asTyped } from '../base/shell-quoted.ts'
 import { remedyFor } from './causes.ts'
 import type { NodeOperationSpec } from './v1alpha1/node-operation.ts'
 import { NodeReason } from './v1alpha1/node-reasons.ts'
+import type { FormerSettings, OperationResult } from './v1alpha1/operation-result.ts'
 
 /**
  * The facts about an operation that decide its remedy. The fields are named as in the HTTP API, so that a client can
  * compute the remedy itself if the server sends none.
  */
 export interface RemedySubject
-  extends Pick<NodeOperationSpec, 'type' | 'strategy' | 'selector' | 'groups' | 'version' | 'group' | 'size'> {
+  extends Pick<
+    NodeOperationSpec,
+    'type' | 'strategy' | 'selector' | 'groups' | 'orderBy' | 'version' | 'group' | 'size'
+  > {
   readonly cluster: string
   readonly phase: string
   readonly reason?: string | undefined
   readonly refused?: boolean | undefined
   readonly cancelRequested?: boolean | undefined
+  readonly result?: Pick<OperationResult, 'formerSettings'> | undefined
 }
 
 interface Remedy {
@@ -25,6 +31,8 @@ interface Remedy {
   readonly advice: string
   /** The command that continues the work. It is absent for a refused request, because only the requester knows what was intended. */
   readonly command?: string
+  /** The commands that take a failed change of settings back, one for each group. */
+  readonly waysBack?: readonly string[]
 }
 
 /** Returns the remedy for a refused, frozen or failed operation, or undefined if nobody needs to act. */
@@ -35,18 +43,37 @@ export function remedyOf(operation: RemedySubject): Remedy | undefined {
   // A scale-down has made no change that could be corrected.
   const isSuspectTarget = operation.type === 'Scale' && reason === NodeReason.NodeSuspect
   const advice = isSuspectTarget ? 'repair and uncordon the suspect node, or replace it' : adviceFor(reason)
-  return phase === 'Failed' ? { advice, command: resumeCommand(operation) } : undefined
+  const waysBack = operation.result?.formerSettings?.map((settings) => wayBack(cluster, settings))
+  return phase === 'Failed' ? { advice, command: resumeCommand(operation), ...(waysBack && { waysBack }) } : undefined
 }
 
-export const remedyOfFreeze = (cluster: string, reason: string | undefined): Required<Remedy> => ({
+function wayBack(cluster: string, { group, offering, rootDiskSizeGB, affinityGroups }: FormerSettings): string {
+  const options = Object.entries({ group, offering, 'root-disk': rootDiskSizeGB, affinity: affinityGroups?.join() })
+  const words = options.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, asTyped(String(value))]))
+  return `kobe node rollout ${cluster} ${words.join(' ')}`
+}
+
+export const remedyOfFreeze = (cluster: string, reason: string | undefined): Required<Omit<Remedy, 'waysBack'>> => ({
   advice: adviceFor(reason),
   command: `kobe node unfreeze ${cluster}`,
 })
 
 const adviceFor = (reason: string | undefined): string => remedyFor(reason) ?? 'fix the cause'
 
-export const describeRemedy = ({ advice, command }: Remedy): string =>
-  command === undefined ? advice : `${advice}, then run \`${command}\``
+const describeWaysBack = (commands: readonly string[]): string =>
+  `return to the former settings with ${commands.map((command) => `\`${command}\``).join(' and ')}`
+
+export function describeRemedy({ advice, command, waysBack }: Remedy): string {
+  const onward = command === undefined ? advice : `${advice}, then run \`${command}\``
+  return waysBack === undefined ? onward : `${onward}; or ${describeWaysBack(waysBack)}`
+}
+
+/** Returns the remedy in the two fields of an entry that needs attention, whose command comes last. */
+export function remedyInTwoParts(operation: RemedySubject): Omit<Remedy, 'waysBack'> | undefined {
+  const { waysBack, ...remedy } = remedyOf(operation) ?? {}
+  if (!('advice' in remedy)) return undefined
+  return waysBack === undefined ? remedy : { ...remedy, advice: `${describeWaysBack(waysBack)}; or ${remedy.advice}` }
+}
 
 export function remedyText(operation: RemedySubject): string | undefined {
   const remedy = remedyOf(operation)
@@ -74,13 +101,14 @@ const MAX_SELECTION_LENGTH = 200
  * Returns the command-line options that select the same nodes as the operation. If they are too long to print, it
  * returns a placeholder, because a command without them would replace other nodes.
  */
-function selectionOf({ groups = [], selector = {} }: RemedySubject): string {
+function selectionOf({ groups = [], selector = {}, orderBy }: RemedySubject): string {
   const { names = [], zones = [], matchLabels = {} } = selector
   const options = [
     ...groups.map((group) => ` --group ${group}`),
     ...names.map((name) => ` --node ${name}`),
     ...zones.map((zone) => ` --zone ${zone}`),
     ...Object.entries(matchLabels).map(([key, value]) => ` --label ${key}=${value}`),
+    orderBy === undefined ? '' : ` --order-by ${orderBy}`,
   ].join('')
   return options.length > MAX_SELECTION_LENGTH ? ' <the same selection of nodes>' : options
 }

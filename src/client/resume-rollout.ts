@@ -17,7 +17,7 @@ export function whyNotResumable({ type, strategy, phase, progress }: Operation):
  * copied, because they apply to a single operation.
  */
 export function restOfRollout(operation: Operation): RolloutRequest {
-  const { uid, restart, selector, groups, maxUnavailable, allowLastWorker } = operation
+  const { uid, restart, selector, groups, maxUnavailable, allowLastWorker, orderBy } = operation
   return omitUndefined({
     // The restart keeps the original ID, so that the nodes which were already restarted under that ID are skipped.
     restart: restart && { ...restart, id: restart.id ?? uid },
@@ -25,5 +25,6 @@ export function restOfRollout(operation: Operation): RolloutRequest {
     groups,
     maxUnavailable: maxUnavailable as RolloutRequest['maxUnavailable'],
     allowLastWorker,
+    orderBy,
   })
 }

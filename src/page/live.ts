@@ -1,6 +1,7 @@
 /** Keeps the data of a view up to date over one server-sent event stream, which is reopened whenever it ends. */
 import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
+import { compareNaturally } from '../base/compare-naturally.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { createEventParser } from '../client/event-parser.ts'
 import type { Answer, Input } from '../client/operations.ts'
@@ -116,8 +117,7 @@ interface Named {
   readonly at?: string
 }
 
-const { compare } = new Intl.Collator('en', { numeric: true })
-const byName = (a: Named, b: Named): number => compare(a.name, b.name)
+const byName = (a: Named, b: Named): number => compareNaturally(a.name, b.name)
 const newestFirst = (a: Named, b: Named): number => (`${a.at} ${a.name}` < `${b.at} ${b.name}` ? 1 : -1)
 
 /**

@@ -207,6 +207,13 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
       maxItems: MAX_BATCH,
     }),
   ),
+  failedChanges: optional(
+    list(
+      'Those of `failedNodes` that were drained, and whose change failed. The next operation tries one of them first.',
+      name('Node name.', { maxLength: 253 }),
+      { maxItems: MAX_BATCH },
+    ),
+  ),
   daemonSets: optional(
     list(
       'DaemonSets whose pods must be Ready on a replacement node before Kobe considers that node usable.',

@@ -29,6 +29,7 @@ import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from './node-phases
 import { GapsSchema, HoldSchema, NodeCauseSchema, ResultSchema } from './operation-result.ts'
 import { OverridesSchema } from './overrides.ts'
 import { REPLACE_FIELDS } from './replace-fields.ts'
+import { OrderBySchema, RestartSchema } from './rollout-fields.ts'
 
 export const STRATEGIES = ['Restart', 'Replace'] as const
 
@@ -61,6 +62,7 @@ const FIXED = [
   'strategy',
   'maxUnavailable',
   'allowLastWorker',
+  'orderBy',
   'selector',
   'groups',
   'overrides',
@@ -73,39 +75,6 @@ const FIXED = [
   'allowRemovedApis',
   'allowNewTarget',
 ] as const
-
-const SIGNALS = { maxItems: 16 }
-const KEY = { maxLength: 317, pattern: '^[A-Za-z0-9][-A-Za-z0-9_./]*$' }
-
-export const RestartSchema = object('For a Rollout: also restart nodes whose settings are up to date.', {
-  when: optional(
-    choice(
-      ['Always', 'Required'] as const,
-      '`Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.',
-    ),
-  ),
-  conditions: optional(
-    list(
-      'With `Required`: further Node conditions that request a restart when True.',
-      name('Condition type.', KEY),
-      SIGNALS,
-    ),
-  ),
-  annotations: optional(
-    list(
-      'With `Required`: further Node annotations that request a restart, unless their value is `false`.',
-      name('Annotation key.', KEY),
-      SIGNALS,
-    ),
-  ),
-  id: optional(
-    name(
-      'An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.',
-      { ...KEY, maxLength: 63 },
-    ),
-  ),
-})
-export type RestartRequest = Static<typeof RestartSchema>
 
 const NodeOperationSpecSchema = withRules(
   object('The requested operation. Only `cancel`, `supersededBy` and `settingsStored` can be set later.', {
@@ -123,6 +92,7 @@ const NodeOperationSpecSchema = withRules(
       amount('Overrides how many workers per group may be unavailable at once: a number or a percentage.'),
     ),
     allowLastWorker: defaulted(flag("Allow taking down the cluster's only worker, which causes downtime."), false),
+    orderBy: optional(OrderBySchema),
     selector: optional(NodeSelectorSchema),
     groups: optional(
       list('Limits a Rollout to the nodes of these groups.', name('A group name or a node type.', { maxLength: 63 }), {

@@ -18,6 +18,18 @@ export const HoldSchema = object('Set while the operation takes no further node 
   since: timestamp('When this kind of wait began.'),
 })
 
+const FormerSettingsSchema = object('The settings of one group. Those that need no change are absent.', {
+  group: name('Name of the group.', { maxLength: 63 }),
+  offering: optional(text('The machine size.', { maxLength: 255 })),
+  rootDiskSizeGB: optional(
+    count('The size of the root disk. Absent if a disk has already grown, because none can shrink.'),
+  ),
+  affinityGroups: optional(
+    list('The affinity groups.', text('Name of a group.', { maxLength: 255 }), { maxItems: 64 }),
+  ),
+})
+export type FormerSettings = Static<typeof FormerSettingsSchema>
+
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome in brief. `status.message` may add details.', { maxLength: 4096 }),
   cause: optional(text('Why the operation did not succeed.', { maxLength: 4096 })),
@@ -41,6 +53,11 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
     flag(
       'Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.',
     ),
+  ),
+  formerSettings: optional(
+    list('After a failed rollout: the settings that the unchanged nodes still have.', FormerSettingsSchema, {
+      maxItems: MAX_LISTED,
+    }),
   ),
   leftOut: optional(
     list(

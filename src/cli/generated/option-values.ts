@@ -124,6 +124,7 @@ export interface OptionValues {
   readonly offering?: string
   readonly olderThan?: string
   readonly onlyIf?: string
+  readonly orderBy?: string
   readonly orphansOnly?: boolean
   readonly output?: string
   readonly outputDir?: string
@@ -156,6 +157,7 @@ export interface OptionValues {
   readonly roomNamespace?: string
   readonly roomWindow?: string
   readonly rootDisk?: string
+  readonly scheduled?: boolean
   readonly settings?: string
   readonly settleEveryNode?: boolean
   readonly settleTime?: string

@@ -20,8 +20,7 @@ type Field = readonly [label: string, text: string | undefined]
  */
 export function printPlan(context: CommandContext, plan: RolloutPlan, subject?: readonly Field[]): void {
   const { output, format } = context
-  const nothing = plan.leftOut.length === 0 ? 'Nothing to roll.' : 'No node can be rolled: see LEFT OUT below.'
-  if (plan.batches.length === 0) output.line(awaitedAnswers(plan) ?? nothing)
+  if (plan.batches.length === 0) output.line(awaitedAnswers(plan) ?? describeNoBatches(plan))
   else printBatches(context, plan)
   printPods(context, plan)
   printLeftOut(context, plan)
@@ -29,6 +28,13 @@ export function printPlan(context: CommandContext, plan: RolloutPlan, subject?: 
   output.line()
   for (const [label, text] of summaryOf(plan, format, subject))
     if (text) output.say(label.padEnd(LABEL_WIDTH), text, ALARMS.includes(label) ? 'busy' : 'plain')
+}
+
+function describeNoBatches({ leftOut, settingsChanges }: RolloutPlan): string {
+  if (leftOut.length > 0) return 'No node can be rolled: see LEFT OUT below.'
+  return settingsChanges
+    ? `No node changes, but the stored settings do: ${settingsChanges.join('; ')}.`
+    : 'Nothing to roll.'
 }
 
 function summaryOf(

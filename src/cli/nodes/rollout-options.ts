@@ -18,6 +18,10 @@ export const budgetOptions = (byDefault = 'the maxUnavailable of the group'): re
     flags: '--allow-last-worker',
     description: 'allow taking down the only schedulable worker, which interrupts its workloads',
   },
+  {
+    flags: '--order-by <label>',
+    description: "take the nodes in the order of this label's values; no batch spans two values",
+  },
 ]
 
 export const SELECTOR_OPTIONS: readonly OptionDefinition[] = [
@@ -56,6 +60,7 @@ export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
   ALLOW_TAINT_OPTION,
 ]
 
+const LABEL_KEY = /^[A-Za-z0-9][\w./-]{0,316}$/
 const AMOUNT = /^([1-9]\d{0,4}|([1-9]\d?|100)%)$/
 
 export function rolloutRequest(input: CommandInput): RolloutRequest {
@@ -68,17 +73,24 @@ export function rolloutRequest(input: CommandInput): RolloutRequest {
 
 export function scopeOf(
   input: CommandInput,
-): Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'selector' | 'groups' | 'overrides'> {
+): Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'orderBy' | 'selector' | 'groups' | 'overrides'> {
   const most = stringOption(input, 'maxUnavailable')
   if (most !== undefined && !AMOUNT.test(most))
     throw usageError(
       `--max-unavailable does not accept ${most}`,
       'pass a number from 1 on, such as 2, or a percentage from 1% to 100%',
     )
+  const orderBy = stringOption(input, 'orderBy')
+  if (orderBy !== undefined && !LABEL_KEY.test(orderBy))
+    throw usageError(
+      `--order-by does not accept ${orderBy}`,
+      'pass the key of a label, such as topology.kubernetes.io/zone',
+    )
   const selector = selectorOf(input)
   return omitUndefined({
     maxUnavailable: most === undefined || most.endsWith('%') ? most : Number(most),
     allowLastWorker: input.options.allowLastWorker === true || undefined,
+    orderBy,
     selector: Object.keys(selector).length === 0 ? undefined : selector,
     groups: givenList(input, 'group'),
     overrides: overridesOf(input),

@@ -4866,6 +4866,12 @@ export interface Operations {
        */
       estimateBasis: string
       /**
+       * How the request changes the stored settings, even if no node has to change.
+       *
+       * Items: One change.
+       */
+      settingsChanges?: string[]
+      /**
        * True if the duration is unknown. Each `estimateMs` is then only a timeout.
        */
       estimateUnknown?: boolean
@@ -4989,6 +4995,10 @@ export interface Operations {
        * Allow taking down the cluster's only worker, which causes downtime. Default false.
        */
       allowLastWorker?: boolean
+      /**
+       * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+       */
+      orderBy?: string
       /**
        * Selects the nodes that match all given criteria.
        */
@@ -5344,6 +5354,12 @@ export interface Operations {
        * The basis of the estimate.
        */
       estimateBasis: string
+      /**
+       * How the request changes the stored settings, even if no node has to change.
+       *
+       * Items: One change.
+       */
+      settingsChanges?: string[]
       /**
        * True if the duration is unknown. Each `estimateMs` is then only a timeout.
        */
@@ -6188,6 +6204,10 @@ export interface Operations {
        */
       allowLastWorker?: boolean
       /**
+       * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+       */
+      orderBy?: string
+      /**
        * The `digest` from the preview route. If the plan has changed since that preview, nothing starts.
        */
       planDigest?: string
@@ -6418,6 +6438,35 @@ export interface Operations {
          */
         isChangeInDoubt?: boolean
         /**
+         * After a failed rollout: the settings that the unchanged nodes still have.
+         *
+         * @maxItems 50
+         *
+         * Items: The settings of one group. Those that need no change are absent.
+         */
+        formerSettings?: {
+          /**
+           * Name of the group.
+           */
+          group: string
+          /**
+           * The machine size.
+           */
+          offering?: string
+          /**
+           * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: Name of a group.
+           */
+          affinityGroups?: string[]
+        }[]
+        /**
          * Nodes that the operation left out.
          *
          * @maxItems 50
@@ -6597,6 +6646,10 @@ export interface Operations {
        * Whether the only worker may be taken down.
        */
       allowLastWorker: boolean
+      /**
+       * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+       */
+      orderBy?: string
       /**
        * Also restart nodes whose settings are up to date.
        */
@@ -6867,6 +6920,10 @@ export interface Operations {
        */
       allowLastWorker?: boolean
       /**
+       * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+       */
+      orderBy?: string
+      /**
        * The `digest` from the preview route. If the plan has changed since that preview, nothing starts.
        */
       planDigest?: string
@@ -7116,6 +7173,12 @@ export interface Operations {
        * The basis of the estimate.
        */
       estimateBasis: string
+      /**
+       * How the request changes the stored settings, even if no node has to change.
+       *
+       * Items: One change.
+       */
+      settingsChanges?: string[]
       /**
        * True if the duration is unknown. Each `estimateMs` is then only a timeout.
        */
@@ -8063,6 +8126,35 @@ export interface Operations {
            */
           isChangeInDoubt?: boolean
           /**
+           * After a failed rollout: the settings that the unchanged nodes still have.
+           *
+           * @maxItems 50
+           *
+           * Items: The settings of one group. Those that need no change are absent.
+           */
+          formerSettings?: {
+            /**
+             * Name of the group.
+             */
+            group: string
+            /**
+             * The machine size.
+             */
+            offering?: string
+            /**
+             * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: Name of a group.
+             */
+            affinityGroups?: string[]
+          }[]
+          /**
            * Nodes that the operation left out.
            *
            * @maxItems 50
@@ -8243,6 +8335,10 @@ export interface Operations {
          */
         allowLastWorker: boolean
         /**
+         * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+         */
+        orderBy?: string
+        /**
          * Also restart nodes whose settings are up to date.
          */
         restart?: {
@@ -8397,7 +8493,7 @@ export interface Operations {
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
     /**
-     * A run over the nodes of a cluster. `settings`, `restart`, `selector` and `groups` are for a Rollout only; `maxUnavailable` and `allowLastWorker` also for an Upgrade; `overrides` also for a Scale.
+     * A run over the nodes of a cluster. `settings`, `restart`, `selector` and `groups` are for a Rollout only; `maxUnavailable`, `allowLastWorker` and `orderBy` also for an Upgrade; `overrides` also for a Scale.
      */
     body: {
       /**
@@ -8442,6 +8538,10 @@ export interface Operations {
        * Allow taking down the cluster's only worker, which causes downtime. Default false.
        */
       allowLastWorker?: boolean
+      /**
+       * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+       */
+      orderBy?: string
       /**
        * Selects the nodes that match all given criteria.
        */
@@ -8819,6 +8919,35 @@ export interface Operations {
          */
         isChangeInDoubt?: boolean
         /**
+         * After a failed rollout: the settings that the unchanged nodes still have.
+         *
+         * @maxItems 50
+         *
+         * Items: The settings of one group. Those that need no change are absent.
+         */
+        formerSettings?: {
+          /**
+           * Name of the group.
+           */
+          group: string
+          /**
+           * The machine size.
+           */
+          offering?: string
+          /**
+           * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: Name of a group.
+           */
+          affinityGroups?: string[]
+        }[]
+        /**
          * Nodes that the operation left out.
          *
          * @maxItems 50
@@ -8998,6 +9127,10 @@ export interface Operations {
        * Whether the only worker may be taken down.
        */
       allowLastWorker: boolean
+      /**
+       * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+       */
+      orderBy?: string
       /**
        * Also restart nodes whose settings are up to date.
        */
@@ -9379,6 +9512,35 @@ export interface Operations {
          */
         isChangeInDoubt?: boolean
         /**
+         * After a failed rollout: the settings that the unchanged nodes still have.
+         *
+         * @maxItems 50
+         *
+         * Items: The settings of one group. Those that need no change are absent.
+         */
+        formerSettings?: {
+          /**
+           * Name of the group.
+           */
+          group: string
+          /**
+           * The machine size.
+           */
+          offering?: string
+          /**
+           * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: Name of a group.
+           */
+          affinityGroups?: string[]
+        }[]
+        /**
          * Nodes that the operation left out.
          *
          * @maxItems 50
@@ -9558,6 +9720,10 @@ export interface Operations {
        * Whether the only worker may be taken down.
        */
       allowLastWorker: boolean
+      /**
+       * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+       */
+      orderBy?: string
       /**
        * Also restart nodes whose settings are up to date.
        */
@@ -9937,6 +10103,35 @@ export interface Operations {
            */
           isChangeInDoubt?: boolean
           /**
+           * After a failed rollout: the settings that the unchanged nodes still have.
+           *
+           * @maxItems 50
+           *
+           * Items: The settings of one group. Those that need no change are absent.
+           */
+          formerSettings?: {
+            /**
+             * Name of the group.
+             */
+            group: string
+            /**
+             * The machine size.
+             */
+            offering?: string
+            /**
+             * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: Name of a group.
+             */
+            affinityGroups?: string[]
+          }[]
+          /**
            * Nodes that the operation left out.
            *
            * @maxItems 50
@@ -10116,6 +10311,10 @@ export interface Operations {
          * Whether the only worker may be taken down.
          */
         allowLastWorker: boolean
+        /**
+         * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+         */
+        orderBy?: string
         /**
          * Also restart nodes whose settings are up to date.
          */
@@ -10523,6 +10722,35 @@ export interface Operations {
            */
           isChangeInDoubt?: boolean
           /**
+           * After a failed rollout: the settings that the unchanged nodes still have.
+           *
+           * @maxItems 50
+           *
+           * Items: The settings of one group. Those that need no change are absent.
+           */
+          formerSettings?: {
+            /**
+             * Name of the group.
+             */
+            group: string
+            /**
+             * The machine size.
+             */
+            offering?: string
+            /**
+             * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: Name of a group.
+             */
+            affinityGroups?: string[]
+          }[]
+          /**
            * Nodes that the operation left out.
            *
            * @maxItems 50
@@ -10702,6 +10930,10 @@ export interface Operations {
          * Whether the only worker may be taken down.
          */
         allowLastWorker: boolean
+        /**
+         * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+         */
+        orderBy?: string
         /**
          * Also restart nodes whose settings are up to date.
          */
@@ -11219,6 +11451,35 @@ export interface Operations {
          */
         isChangeInDoubt?: boolean
         /**
+         * After a failed rollout: the settings that the unchanged nodes still have.
+         *
+         * @maxItems 50
+         *
+         * Items: The settings of one group. Those that need no change are absent.
+         */
+        formerSettings?: {
+          /**
+           * Name of the group.
+           */
+          group: string
+          /**
+           * The machine size.
+           */
+          offering?: string
+          /**
+           * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: Name of a group.
+           */
+          affinityGroups?: string[]
+        }[]
+        /**
          * Nodes that the operation left out.
          *
          * @maxItems 50
@@ -11398,6 +11659,10 @@ export interface Operations {
        * Whether the only worker may be taken down.
        */
       allowLastWorker: boolean
+      /**
+       * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+       */
+      orderBy?: string
       /**
        * Also restart nodes whose settings are up to date.
        */
@@ -12897,6 +13162,35 @@ export interface Operations {
            */
           isChangeInDoubt?: boolean
           /**
+           * After a failed rollout: the settings that the unchanged nodes still have.
+           *
+           * @maxItems 50
+           *
+           * Items: The settings of one group. Those that need no change are absent.
+           */
+          formerSettings?: {
+            /**
+             * Name of the group.
+             */
+            group: string
+            /**
+             * The machine size.
+             */
+            offering?: string
+            /**
+             * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: Name of a group.
+             */
+            affinityGroups?: string[]
+          }[]
+          /**
            * Nodes that the operation left out.
            *
            * @maxItems 50
@@ -13072,6 +13366,10 @@ export interface Operations {
          * Whether the only worker may be taken down.
          */
         allowLastWorker: boolean
+        /**
+         * For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values.
+         */
+        orderBy?: string
         /**
          * Also restart nodes whose settings are up to date.
          */

@@ -1,10 +1,12 @@
 /** Pairs machines with their Nodes and assigns each pair to its node group. */
+
 import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition, isControlNode, zoneOf } from '../../api/node-facts.ts'
 import { Annotation, Label } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeGroup, NodeType } from '../../api/v1alpha1/node-group.ts'
 import type { Replacement } from '../../api/v1alpha1/replacement-status.ts'
+import { compareNaturally } from '../../base/compare-naturally.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { nodeSaysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
@@ -117,7 +119,7 @@ function assignGroups(
   )
   const members: ClusterNode[] = []
   const rest: UngroupedNode[] = []
-  for (const one of candidates.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+  for (const one of candidates.toSorted((a, b) => compareNaturally(a.name, b.name))) {
     const group =
       claimed.get(one.name) ??
       groups.find(({ name }) => name === one.machine?.group && reportedGroup(cluster, one) !== undefined)?.name ??
@@ -192,10 +194,13 @@ export const idleFacts = memoize((node: Node): NodeFacts => {
     kubeletVersion: nodeInfo.kubeletVersion,
     osImage: nodeInfo.osImage,
     cordon: 'none',
+    wasUncordoned: (!node.spec?.unschedulable && KOBE_CORDONS.some((key) => metadata.annotations?.[key])) || undefined,
     guards: guardsOf(metadata.labels, metadata.annotations),
     doNotDisrupt: nodeSaysDoNotDisrupt(metadata.annotations) || undefined,
   })
 })
+
+const KOBE_CORDONS = [Annotation.cordonedBy, Annotation.maintenanceCordon]
 
 function nodeFacts(
   node: Node,

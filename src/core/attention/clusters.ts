@@ -1,6 +1,7 @@
 /** Lists the problems of a managed cluster and its latest operation that need a person's attention. */
+
 import { withoutCodes } from '../../api/causes.ts'
-import { remedyOf, remedyOfFreeze } from '../../api/remedy.ts'
+import { remedyInTwoParts, remedyOfFreeze } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -163,7 +164,7 @@ function outcome({ name, operation, now }: Subject): Found[] {
     return [
       {
         ...found,
-        ...remedyOf(remedySubjectOf(operation)),
+        ...remedyInTwoParts(remedySubjectOf(operation)),
         severity: 'warning',
         title: `${subject} failed`,
         reason: reasonOf(operation) ?? 'Unknown',

@@ -59,6 +59,9 @@ export interface RunOptions {
   readonly allowUnreadyWorkers?: boolean
   readonly maxUnavailable?: number | string
   readonly allowLastWorker?: boolean
+  readonly orderBy?: string
+  /** Whether `--scheduled` began the run, and so may continue it. */
+  readonly scheduled?: boolean
   readonly overrides?: Overrides
 }
 

@@ -106,13 +106,16 @@ function earlierGaps({ earlierGaps: earlier = [], operation }: RunRecord): reado
   return [...earlier, ...ended.map(({ ongoing: _over, ...gap }) => gap)].slice(-MAX_LISTED)
 }
 
+export const nodesInProgress = (record: RunRecord): ReadonlySet<string> =>
+  new Set([
+    ...(record.cluster?.operation?.batch?.nodes ?? []).map(({ name }) => name),
+    ...unfinishedCommands(record).map(([name]) => name),
+  ])
+
 /** Returns the batch with which a resumed run starts: the nodes that were in progress, with a new deadline. */
 function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: string): Batch | undefined {
   const { batch } = record.cluster?.operation ?? {}
-  const names = new Set([
-    ...(batch?.nodes ?? []).map(({ name }) => name),
-    ...unfinishedCommands(record).map(([name]) => name),
-  ])
+  const names = nodesInProgress(record)
   const entries = nodes.flatMap((node): BatchNode[] => {
     const { name } = node.metadata
     const command = record.commands.get(name)

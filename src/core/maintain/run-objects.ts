@@ -50,7 +50,7 @@ export function renderCluster(options: RunOptions, healthChecks: NodeHealthCheck
 }
 
 type Request = Partial<
-  Pick<NodeOperationSpec, 'restart' | 'nodes' | 'maxUnavailable' | 'allowLastWorker' | 'overrides'>
+  Pick<NodeOperationSpec, 'restart' | 'nodes' | 'maxUnavailable' | 'allowLastWorker' | 'orderBy' | 'overrides'>
 >
 
 /**
@@ -61,13 +61,14 @@ type Request = Partial<
 export function requestOf({
   id,
   selection,
-  options: { maxUnavailable, allowLastWorker, overrides },
+  options: { maxUnavailable, allowLastWorker, orderBy, overrides },
 }: RunRecord): Request {
   return omitUndefined({
     restart: { when: 'Always', id },
     nodes: selection.selector?.names,
     maxUnavailable,
     allowLastWorker,
+    orderBy,
     overrides,
   })
 }

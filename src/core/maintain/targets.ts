@@ -11,6 +11,8 @@ export interface Surroundings {
   readonly server: { readonly host: string; readonly addresses: readonly string[] }
 }
 
+export const RUNS_KOBE = 'Kobe is running on it; maintain it from another machine'
+
 const namesOf = ({ metadata, status }: Node): string[] =>
   [metadata.name, ...(status?.addresses ?? []).map(({ address }) => address)].map((name) => name.toLowerCase())
 
@@ -28,8 +30,7 @@ export function untouchableNodes(
   const servers = nodes.filter((node) => isServer(node, server))
   const whyNot = (node: Node): string | undefined => {
     const has = (name: string): boolean => namesOf(node).includes(name.toLowerCase())
-    if (own.some(has) || (sameKernel.length === 1 && sameKernel[0] === node))
-      return 'Kobe is running on it; maintain it from another machine'
+    if (own.some(has) || (sameKernel.length === 1 && sameKernel[0] === node)) return RUNS_KOBE
     return servers.length === 1 && servers[0] === node
       ? "it is the kubeconfig's only server; maintain it through a load balancer or another control node"
       : undefined

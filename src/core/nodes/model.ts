@@ -67,6 +67,8 @@ export interface NodeFacts {
   readonly uid: string
   readonly resourceVersion: string
   readonly labels?: Readonly<Record<string, string>>
+  /** Whether somebody has removed Kobe's cordon, which leaves the annotation that Kobe sets with it. */
+  readonly wasUncordoned?: boolean
   readonly annotations?: Readonly<Record<string, string>>
   readonly conditions?: readonly CoreCondition[]
   readonly createdAt?: string

@@ -36,6 +36,8 @@ export interface CommandFacts {
   readonly keepsCordon?: boolean
   /** The user has asked to run the command for this node again. */
   readonly isRetried?: boolean
+  /** The node was in progress when the run stopped. */
+  readonly isResumed?: boolean
   /** The reason why the command must not run for this node, if there is one. */
   readonly leftOut?: string
   /** Whether the node is left out only because the time of `--until` has passed. */

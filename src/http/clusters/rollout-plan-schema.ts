@@ -4,6 +4,7 @@ import type { Static } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { CLUSTER_STATES } from '../../api/v1alpha1/node-phases.ts'
+import { OrderBySchema } from '../../api/v1alpha1/rollout-fields.ts'
 import { FINDINGS, type FindingKind } from '../../core/drain/preview.ts'
 import { VERDICTS, type Verdict } from '../../core/placement/model.ts'
 import { GroupsBody, OverridesBody } from '../operations/override-fields.ts'
@@ -18,6 +19,7 @@ export const PlanBody = object('An operation to preview. Nothing is stored and n
   settings: optional(SettingsByGroup),
   maxUnavailable: optional(MaxUnavailable),
   allowLastWorker: optional(AllowLastWorker),
+  orderBy: optional(OrderBySchema),
   selector: optional(SelectorBody),
   groups: optional(GroupsBody),
   overrides: optional(OverridesBody),
@@ -113,6 +115,9 @@ export const RolloutPlanView = object('A read-only preview of a rollout.', {
   totalNodes: count('Nodes in all batches.'),
   estimateMs: count('Estimated total duration, in milliseconds.'),
   estimateBasis: text('The basis of the estimate.'),
+  settingsChanges: optional(
+    array('How the request changes the stored settings, even if no node has to change.', text('One change.')),
+  ),
   estimateUnknown: optional(flag('True if the duration is unknown. Each `estimateMs` is then only a timeout.')),
   notes: array('Additional notes.', NoteView),
 })

@@ -116,6 +116,7 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       ...scaleUpgradeFields(request),
       restart: request.restart,
       groups: request.groups,
+      orderBy: request.orderBy,
       overrides: request.overrides,
       maxUnavailable,
       selector,

@@ -2,7 +2,8 @@
 
 import { hash } from 'node:crypto'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperationSpec, RestartRequest } from '../../api/v1alpha1/node-operation.ts'
+import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
+import type { RestartRequest } from '../../api/v1alpha1/rollout-fields.ts'
 import { sorted } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
@@ -14,7 +15,7 @@ import type { CreateOperationBody } from './operation-schema.ts'
 import { requireTarget, type ScaleUpgradeFields, scaleUpgradeFields } from './scale-upgrade-fields.ts'
 
 export interface OperationRequest
-  extends Readonly<ScaleUpgradeFields & Pick<NodeOperationSpec, 'groups' | 'overrides'>> {
+  extends Readonly<ScaleUpgradeFields & Pick<NodeOperationSpec, 'groups' | 'overrides' | 'orderBy'>> {
   readonly principal: Principal
   readonly cluster: string
   /** The compatible API through which the request came, if it was not Kobe's own. */
@@ -36,6 +37,7 @@ const TYPES_BY_FIELD: Readonly<Record<keyof RequestFields, readonly OperationReq
   settings: ['Rollout'],
   maxUnavailable: ['Rollout', 'Upgrade'],
   allowLastWorker: ['Rollout', 'Upgrade'],
+  orderBy: ['Rollout', 'Upgrade'],
   selector: ['Rollout'],
   groups: ['Rollout'],
   overrides: ['Rollout', 'Upgrade', 'Scale'],
@@ -76,6 +78,7 @@ export function parseOperationRequest(
     restart: body.restart,
     planDigest: body.planDigest,
     groups: body.groups,
+    orderBy: body.orderBy,
     overrides: body.overrides,
     settings,
     maxUnavailable: amountOf(body.maxUnavailable),
@@ -91,7 +94,7 @@ function idempotencyOf(principal: Principal, body: CreateOperationBody, header: 
   const { cluster, type, settings, maxUnavailable, allowLastWorker, selector, groups, overrides } = body
   // `restart` is hashed only when present, so that a request without it still matches the hashes stored on existing operations.
   const restart = body.restart === undefined ? [] : [body.restart]
-  const target = Object.entries({ ...scaleUpgradeFields(body), groups, overrides }).filter(
+  const target = Object.entries({ ...scaleUpgradeFields(body), groups, overrides, orderBy: body.orderBy }).filter(
     ([, value]) => value !== undefined,
   )
   const parts = [cluster, type, settings, maxUnavailable, allowLastWorker, selector, ...restart, ...target]

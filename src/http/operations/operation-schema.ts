@@ -6,6 +6,7 @@ import { ForcedPodsSchema } from '../../api/v1alpha1/availability-status.ts'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
 import { GapsSchema, HoldSchema, NodeCauseSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
+import { OrderBySchema } from '../../api/v1alpha1/rollout-fields.ts'
 import {
   AllowLastWorker,
   MaxUnavailable,
@@ -19,13 +20,14 @@ import { GroupsBody, OverridesBody } from './override-fields.ts'
 import { ScaleUpgradeFields } from './scale-upgrade-fields.ts'
 
 export const CreateOperationBody = object(
-  'A run over the nodes of a cluster. `settings`, `restart`, `selector` and `groups` are for a Rollout only; `maxUnavailable` and `allowLastWorker` also for an Upgrade; `overrides` also for a Scale.',
+  'A run over the nodes of a cluster. `settings`, `restart`, `selector` and `groups` are for a Rollout only; `maxUnavailable`, `allowLastWorker` and `orderBy` also for an Upgrade; `overrides` also for a Scale.',
   {
     cluster: text('Name of the cluster.'),
     type: choice(OPERATION_TYPES, 'The action.'),
     settings: optional(SettingsByGroup),
     maxUnavailable: optional(MaxUnavailable),
     allowLastWorker: optional(AllowLastWorker),
+    orderBy: optional(OrderBySchema),
     selector: optional(SelectorBody),
     groups: optional(GroupsBody),
     overrides: optional(OverridesBody),
@@ -94,6 +96,7 @@ export const OperationView = object("An operation on a cluster's nodes.", {
     Type.Unsafe<number | string>({ description: 'Maximum unavailable workers per group, if the request set it.' }),
   ),
   allowLastWorker: flag('Whether the only worker may be taken down.'),
+  orderBy: optional(OrderBySchema),
   restart: optional(RestartBody),
   selector: optional(SelectorBody),
   groups: optional(GroupsBody),

@@ -44,6 +44,7 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
     lastError: status.phase === OperationPhase.Failed ? status.message : undefined,
     maxUnavailable: spec.maxUnavailable,
     allowLastWorker: spec.allowLastWorker,
+    orderBy: spec.orderBy,
     restart: spec.restart,
     selector: spec.selector,
     groups: spec.groups,

@@ -2,6 +2,7 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import { flag, object, optional, text } from '../../api/field.ts'
+import { OrderBySchema } from '../../api/v1alpha1/rollout-fields.ts'
 import { AllowLastWorker, MaxUnavailable, SelectorBody } from '../clusters/cluster-schema.ts'
 import { CreateOperationBody } from '../operations/operation-schema.ts'
 import { GroupsBody, OverridesBody } from '../operations/override-fields.ts'
@@ -30,6 +31,7 @@ export const RotateBody = object(
     createdBefore: optional(text('Also replace machines created before this instant (RFC 3339).')),
     cordonAllOld: optional(flag('Cordon every outdated node from the start.')),
     allowLastWorker: optional(AllowLastWorker),
+    orderBy: optional(OrderBySchema),
     planDigest: CreateOperationBody.properties.planDigest,
     idempotencyKey: CreateOperationBody.properties.idempotencyKey,
   },

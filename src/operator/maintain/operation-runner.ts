@@ -103,7 +103,7 @@ export class OperationRunner {
     await Promise.all(
       [caches.clusters, caches.operations, caches.triggers].map((one) => one.start(runner.#closing.signal)),
     )
-    const { operation: _claimedLater, ...status } = record.cluster ?? {}
+    const { operation: _claimedLater, failedChanges: _resumedFirst, ...status } = record.cluster ?? {}
     // The planner puts failed nodes last, but a node whose command has already started must go first, so it is not listed as failed.
     const failedNodes = status.failedNodes?.filter((name) => !record.commands.has(name)) ?? []
     const idle: ManagedClusterStatus = { ...status, failedNodes, state: 'Running' }

@@ -1,8 +1,13 @@
 import { type Attention, describeObjects, mostUrgentFirst } from '../../client/describe-attention.ts'
+import type { Tone } from './badge.tsx'
 import { Elapsed, List, Notice } from './layout.tsx'
 import { Prose, Sentence } from './prose.tsx'
 
 const TONES = { error: 'bad', warning: 'warn', note: 'idle' } as const
+
+/** A failed operation has the colour that it has on its cluster's own page. */
+const toneOf = ({ name, severity }: Attention): Tone =>
+  name.endsWith('/outcome') && severity === 'warning' ? 'bad' : TONES[severity]
 
 export function AttentionList({ entries }: { entries: readonly Attention[] }) {
   if (entries.length === 0) return null
@@ -17,11 +22,11 @@ export function AttentionList({ entries }: { entries: readonly Attention[] }) {
 }
 
 function Entry({ entry }: { entry: Attention }) {
-  const { severity, title, cause, advice, command, since, pool, cluster } = entry
+  const { title, cause, advice, command, since, pool, cluster } = entry
   const link = cluster ? `#/clusters/${cluster}` : pool && `#/pools/${pool}`
   const isInCause = advice === undefined && cause.includes(`\`${command}\``)
   return (
-    <Notice tone={TONES[severity]}>
+    <Notice tone={toneOf(entry)}>
       <strong>{link ? <a href={link}>{title}</a> : title}</strong>
       <p>
         <Sentence text={cause} />

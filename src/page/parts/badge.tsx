@@ -6,7 +6,7 @@ export type Look = readonly [tone: Tone, icon: IconName]
 const LOOKS: readonly (readonly [Look, RegExp])[] = [
   [['good', 'check'], /^(Healthy|Ready|Running|Succeeded|Complete)$/],
   [['held', 'person'], /^(Leased|Bound)$/],
-  [['warn', 'outdated'], /^(Outdated|Pinned)$/],
+  [['warn', 'outdated'], /^(Outdated|Pinned|Restored)$/],
   [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|Kept|Paused)$/],
   [['warn', 'clock'], /^(Pending|Queued|Untried)$/],
   [['bad', 'alert'], /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|UpgradeFailed|Down|Not ready)$/],

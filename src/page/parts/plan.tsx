@@ -1,6 +1,7 @@
 /** Shows the plan of a node rollout: its batches in order, what blocks them, and where their pods would move. */
 
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import { byCause } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/operations.ts'
@@ -11,7 +12,8 @@ import { Prose, Sentence } from './prose.tsx'
 export type Plan = Answer<'planRollout'>
 type PlannedNode = Plan['batches'][number]['nodes'][number]
 
-export const canStart = ({ refused, totalNodes }: Plan): boolean => refused === undefined && totalNodes > 0
+export const canStart = ({ refused, totalNodes, settingsChanges }: Plan): boolean =>
+  refused === undefined && (totalNodes > 0 || settingsChanges !== undefined)
 
 export function PlanPreview({ plan }: { plan: Plan }) {
   const { refused, totalNodes, batches, estimateMs, notes, leftOut, groups } = plan
@@ -24,7 +26,7 @@ export function PlanPreview({ plan }: { plan: Plan }) {
   const remarks = [
     ...notes.filter((note) => note.level !== 'Debug' && !interruptions.includes(note)).map(({ message }) => message),
     ...groups.flatMap(({ name, skipped }) => (skipped ? `${name}: ${skipped}` : [])),
-    ...leftOut.map(({ node, message }) => `${node}: ${message}`),
+    ...byCause(leftOut.map(({ node, message }) => ({ name: node, message }))),
   ]
   const size = `${plural(totalNodes, 'node')} in ${plural(batches.length, 'batch', 'batches')}`
   return (
@@ -36,6 +38,11 @@ export function PlanPreview({ plan }: { plan: Plan }) {
         <Notice tone="bad">
           The rollout cannot start now: <Prose text={refused.message} />
         </Notice>
+      )}
+      {totalNodes === 0 && plan.settingsChanges && (
+        <p>
+          <Prose text={`Only the stored settings change: ${plan.settingsChanges.join('; ')}.`} />
+        </p>
       )}
       {interruptions.map(({ message }) => (
         <Notice key={message} tone="warn">

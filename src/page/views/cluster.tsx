@@ -41,11 +41,11 @@ export function Cluster({ name }: { name: string }) {
   return (
     <View title={name} {...headingOf(cluster)} tools={<Tools cluster={cluster} canResume={canResume} />}>
       <ClusterNotices cluster={cluster} showsFailure={failed !== undefined} />
-      {failed && <Operation operation={failed} canResume={canResume} />}
+      {failed && <Operation operation={failed} cluster={cluster} />}
       {running.map((operation) => (
-        <Operation key={operation.name} operation={operation} />
+        <Operation key={operation.name} operation={operation} cluster={cluster} />
       ))}
-      <Nodes cluster={cluster} nodes={nodes} steps={steps} />
+      <Nodes cluster={cluster} nodes={nodes} steps={steps} wereRestored={failed?.reason === 'Restored'} />
       <History operations={own.filter((operation) => operation.ended && operation !== failed)} />
       <RecentEvents events={events} />
     </View>

@@ -1,10 +1,11 @@
+import { withoutCodes } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Card, Empty, Filter, List, Loading, NoMatch, Notice, View } from '../parts/layout.tsx'
 import { Prose, Sentence } from '../parts/prose.tsx'
 import { filtered } from '../route.ts'
-import { failedOperation, mayResume, Resume, Trouble } from './failed-operation.tsx'
+import { failedOperation, Recovery, Trouble } from './failed-operation.tsx'
 import { Progress } from './operation.tsx'
 
 type Cluster = Item<'clusters'>
@@ -39,13 +40,13 @@ export const ClusterNotices = ({
   <>
     {frozen !== undefined && (
       <Notice tone="warn">
-        Nothing new starts while the cluster is frozen: {frozen}
+        Nothing new starts while the cluster is frozen: {withoutCodes(frozen)}
         {freezes.length > 0 && ` (by ${freezes.map(({ requestedBy, name }) => requestedBy ?? name).join(', ')})`}
       </Notice>
     )}
     {lastError && !showsFailure && (
       <Notice tone="bad">
-        The last operation stopped: <Prose text={lastError} />
+        The last operation stopped: <Prose text={withoutCodes(lastError)} />
       </Notice>
     )}
     {healthChecks
@@ -95,11 +96,11 @@ function ClusterCard({ cluster, operations }: { cluster: Cluster; operations: re
     <Card
       title={<a href={`#/clusters/${cluster.name}`}>{cluster.name}</a>}
       {...headingOf(cluster)}
-      tools={failed && mayResume(cluster, failed) && <Resume operation={failed} />}
+      tools={failed && <Recovery operation={failed} cluster={cluster} />}
     >
       <Groups cluster={cluster} />
       {operation && <Progress operation={operation} />}
-      {failed && <Trouble operation={failed} />}
+      {failed && <Trouble operation={failed} cluster={cluster} />}
       <ClusterNotices cluster={cluster} showsFailure={failed !== undefined} />
     </Card>
   )

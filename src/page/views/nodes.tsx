@@ -1,4 +1,5 @@
 /** Shows the nodes of a cluster, by group and zone. */
+import { plural } from '../../base/plural.ts'
 import type { Item } from '../live.ts'
 import { Badge, lookOf } from '../parts/badge.tsx'
 import { Icon } from '../parts/icon.tsx'
@@ -24,11 +25,16 @@ interface NodesProps {
   readonly cluster: Item<'clusters'>
   readonly nodes: readonly Item<'nodes'>[] | undefined
   readonly steps: readonly Step[]
+  /** Whether the failed operation has given its nodes their former settings back. */
+  readonly wereRestored: boolean
 }
 
-export function Nodes({ cluster, nodes, steps }: NodesProps) {
+export function Nodes({ cluster, nodes, steps, wereRestored }: NodesProps) {
   const stepOf = new Map(steps.map(({ name, step }) => [name, step]))
-  const all = (nodes ?? []).map((node): Node => ({ ...node, state: stepOf.get(node.name) ?? stateOf(node) }))
+  const all = (nodes ?? []).map((node): Node => {
+    const [step, own] = [stepOf.get(node.name), stateOf(node)]
+    return { ...node, state: wereRestored && step === 'Failed' && own === 'Outdated' ? 'Restored' : (step ?? own) }
+  })
   const zones = [...new Set(all.map(({ zone }) => zone))].sort()
   const shown = filtered(all, ({ name, group, zone, state }) => [name, group, zone && `zone:${zone}`, state])
   return (
@@ -54,14 +60,13 @@ export function Nodes({ cluster, nodes, steps }: NodesProps) {
 
 function GroupMap({ group, zones, nodes }: { group: Group; zones: readonly (string | undefined)[]; nodes: Node[] }) {
   if (nodes.length === 0) return null
-  const { offering, rootDiskSizeGB, image } = group.settings
   const isDense = nodes.length > MAX_LARGE_TILES
   const byZone = Map.groupBy(nodes, ({ zone }) => zone)
   return (
     <div class="group">
       <div>
         <h3>{group.name}</h3>
-        <p class="muted">{[offering, rootDiskSizeGB && `${rootDiskSizeGB} GB`, image].filter(Boolean).join(' · ')}</p>
+        <Settings group={group} nodes={nodes} />
       </div>
       <div>
         {isDense && <Summary nodes={nodes} />}
@@ -75,6 +80,28 @@ function GroupMap({ group, zones, nodes }: { group: Group; zones: readonly (stri
         </div>
       </div>
     </div>
+  )
+}
+
+/** The most differences that are listed beside a group. The tiles give those of each node. */
+const MAX_DIFFERENCES = 3
+
+/** Shows the settings that the nodes have. A setting that some lack is shown only beside what those have instead. */
+function Settings({ group, nodes }: { group: Group; nodes: readonly Node[] }) {
+  const { offering, rootDiskSizeGB, image } = group.settings
+  const differing = [...Map.groupBy(nodes, ({ outdated }) => outdated)].filter(([difference]) => difference)
+  const met = [offering, rootDiskSizeGB && `${rootDiskSizeGB} GB`, image].filter(
+    (value) => value && !differing.some(([difference]) => difference?.includes(`wanted ${value}`)),
+  )
+  return (
+    <>
+      {differing.slice(0, MAX_DIFFERENCES).map(([difference, { length }]) => (
+        <p key={difference} class="muted">
+          {plural(length, 'node')}: {difference}
+        </p>
+      ))}
+      <p class="muted">{met.join(' · ')}</p>
+    </>
   )
 }
 

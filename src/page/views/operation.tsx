@@ -15,7 +15,7 @@ import { Batches, Moves, type Plan } from '../parts/plan.tsx'
 import { Prose } from '../parts/prose.tsx'
 import { call } from '../session.ts'
 import { now } from '../time.ts'
-import { Resume, Trouble } from './failed-operation.tsx'
+import { Recovery, Trouble } from './failed-operation.tsx'
 
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
@@ -26,7 +26,7 @@ export function stateOfOperation({ phase, refused, ended, cancelRequested }: Omi
   return phase === 'Running' ? 'InProgress' : phase
 }
 
-export function Operation({ operation, canResume }: { operation: OperationItem; canResume?: boolean }) {
+export function Operation({ operation, cluster }: { operation: OperationItem; cluster: Item<'clusters'> }) {
   const { name, type, requestedBy, message, remedy, ended, nodes, may } = operation
   const remaining = useRemaining(operation)
   const planned = remaining.plan?.batches.flatMap((batch) => batch.nodes)
@@ -43,18 +43,24 @@ export function Operation({ operation, canResume }: { operation: OperationItem; 
       tools={
         <>
           {may.includes('cancel') && <Action label="Cancel" dialog={<CancelDialog operation={operation} />} />}
-          {canResume && <Resume operation={operation} />}
+          {ended && <Recovery operation={operation} cluster={cluster} />}
         </>
       }
     >
       <Progress operation={operation} />
       {ended || remedy ? (
-        <Trouble operation={operation} />
+        <Trouble operation={operation} cluster={cluster} />
       ) : (
         <Remarks lines={nodes.length === 0 && message ? [message] : []} />
       )}
       <List class="rows steps" items={nodes} first={10}>
-        {(node) => <NodeSteps node={node} pods={planned?.find((one) => one.name === node.name)?.pods} />}
+        {(node) => (
+          <NodeSteps
+            node={node}
+            told={ended ? message : undefined}
+            pods={planned?.find((one) => one.name === node.name)?.pods}
+          />
+        )}
       </List>
       {remaining.canPlan && <Next {...remaining} begun={nodes} />}
     </Card>
@@ -91,7 +97,14 @@ export function Progress({ operation }: { operation: OperationItem }) {
   )
 }
 
-function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[0]['pods'] | undefined }) {
+interface StepsProps {
+  readonly node: Node
+  /** The message that stands above the nodes. A cause that it gives is not repeated. */
+  readonly told: string | undefined
+  readonly pods: Parameters<typeof Moves>[0]['pods'] | undefined
+}
+
+function NodeSteps({ node, told, pods }: StepsProps) {
   const { name, group, step, since } = node
   const hasStopped = step === 'Failed' || step === 'Skipped'
   const waitingFor = obstacleOf(node) ?? node.summary
@@ -117,7 +130,7 @@ function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[
         {step} {hasStopped ? '' : 'for '}
         <Elapsed at={since} />
         {hasStopped && ' ago'}
-        {waitingFor && <Prose text={`: ${waitingFor}`} />}
+        {waitingFor && !told?.includes(waitingFor) && <Prose text={`: ${waitingFor}`} />}
       </p>
       {pods && current >= 0 && current <= 1 && <Moves pods={pods} />}
     </>

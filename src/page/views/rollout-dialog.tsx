@@ -50,7 +50,7 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
   return (
     <Dialog
       title={`Roll the nodes of ${cluster.name}`}
-      confirm={plan ? 'Start the rollout' : 'Show the plan'}
+      confirm={plan ? confirmationOf(plan) : 'Show the plan'}
       disabled={plan !== undefined && !canStart(plan)}
       wide
       onEdit={onEdit}
@@ -61,6 +61,9 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
     </Dialog>
   )
 }
+
+const confirmationOf = ({ totalNodes, settingsChanges }: Plan): string =>
+  totalNodes === 0 && settingsChanges ? 'Store the settings' : 'Start the rollout'
 
 function unlessPlanChanged(error: unknown): undefined {
   if (!isPreviewStale(error)) throw error

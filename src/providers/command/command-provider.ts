@@ -19,6 +19,7 @@ import {
   wayOfRun,
   withCommand,
 } from '../../core/maintain/record.ts'
+import { nodesInProgress } from '../../core/maintain/resume.ts'
 import {
   isSubjectOf,
   retiredStageOf,
@@ -71,8 +72,24 @@ const namedMachine = (name: string): Omit<Machine, 'state'> => ({
   dedicationGroups: [],
 })
 
+function machineAt(node: Node, stage: ReturnType<typeof stageOf>, isResumed: boolean): Machine {
+  const { name } = node.metadata
+  const command = isResumed && stage.command && { command: { ...stage.command, isResumed } }
+  return {
+    ...namedMachine(name),
+    nodeName: name,
+    type: isControlNode(node) ? 'control' : 'worker',
+    ...stage,
+    ...command,
+  }
+}
+
+const refuse = (): Promise<never> =>
+  Promise.reject(new ProviderError('Refused', '`kobe node maintain` only runs its command'))
+
 export function createCommandProvider(options: CommandProviderOptions): CommandProvider {
   const { store, leftOut, until, retried = [], run, clock } = options
+  const resumed = nodesInProgress(store.record)
   const running = new Map<string, Promise<void>>()
   /**
    * Each Node as it was when its command started. A command may delete its Node and register it again, and the node
@@ -96,7 +113,7 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     const stage = record.options.retirement
       ? retirementStageOf(record, node, { ...circumstances, startedAt: Date.parse(createdAt) }, clock.now())
       : stageOf(record, node, circumstances, clock.now())
-    return { ...namedMachine(name), nodeName: name, type: isControlNode(node) ? 'control' : 'worker', ...stage }
+    return machineAt(node, stage, resumed.has(name))
   }
   function machinesOf(api: ClusterApi): Machine[] {
     const { record } = store
@@ -145,7 +162,6 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     return seen
   }
 
-  const refuse = () => Promise.reject(new ProviderError('Refused', '`kobe node maintain` only runs its command'))
   return {
     type: COMMAND_PROVIDER,
     capabilities: () => ({

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
-import type { RestartRequest } from '../../../src/api/v1alpha1/node-operation.ts'
+import type { RestartRequest } from '../../../src/api/v1alpha1/rollout-fields.ts'
 import { type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 let world: NodesWorld

@@ -91,8 +91,8 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await tab.see(/^[1-4] of 5 nodes done, 1 failed$/)
     await expect.poll(() => tab.page.locator('.node.bad strong').allInnerTexts(), PATIENT).toEqual(['worker-2'])
     const { remedy } = await until('the rollout has ended', async () => (await operations()).find(({ ended }) => ended))
-    await tab.see(remedy!.replaceAll('`', ''))
-    expect(await tab.page.locator('.notice.bad code').allInnerTexts()).toContain('kobe node rollout demo --resume')
+    await tab.see(remedy!.replace('run `kobe node rollout demo --resume`', 'choose Resume'))
+    expect(await tab.page.locator('.notice.bad code').allInnerTexts()).toEqual([])
     expect(await tab.page.getByRole('main').textContent()).not.toContain('--restart-id')
     await stage.kobe.cli('node', 'rollout', 'demo', '--restart', '--node', 'worker-9')
     await tab.see(/^Refused$/)
@@ -108,6 +108,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
       await viewerTab.go(view)
       await viewerTab.see(view === 'clusters' ? 'Existing clusters' : 'Zone a')
       await viewerTab.see(/1 failed$/)
+      await viewerTab.see('kobe node rollout demo --resume')
       expect(await buttonsOf(viewerTab)).toEqual([])
     }
     const body = { ...restOfRollout((await operations())[0]!), cluster: 'demo', type: 'Rollout' as const }
@@ -140,6 +141,37 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     expect((await nodesIn((await operations())[0]!, 'Done')).sort()).toEqual(rest)
     await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
     await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Roll nodes'])
+  })
+
+  test('takes back a machine size for which the cloud has no room', async () => {
+    const annotations = { [CLOUD_ANNOTATIONS.noRoom]: 'large' }
+    await stage.client.patch(CONFIG_MAPS, MACHINES, { type: 'merge', body: { metadata: { annotations } } })
+    await tab.press('Roll nodes')
+    await tab.answer({ Offering: 'large' }, 'Show the plan')
+    await tab.answer({}, 'Start the rollout')
+    await tab.see('then choose Resume; or choose Go back')
+    await tab.see('5 nodes: offering small, wanted large')
+    const tiles = (state: string) => tab.page.locator('.node', { hasText: state }).locator('strong').allInnerTexts()
+    await expect.poll(() => tiles('Restored'), PATIENT).toHaveLength(2)
+    const card = await tab.page.locator('.card', { hasText: 'choose Go back' }).textContent()
+    expect(card?.match(/there is no room/g)).toHaveLength(1)
+    await look('failed-settings')
+
+    await tab.press('Resume')
+    await inDialog(/will fail again unless .* there is no room/)
+    const [first] = await dialog().locator('.batches > li').all()
+    expect(await first!.locator('strong').allInnerTexts()).toEqual((await tiles('Restored')).slice(0, 1))
+    await look('resume-settings')
+    await tab.page.keyboard.press('Escape')
+
+    await tab.press('Go back')
+    await inDialog('Only the stored settings change: offering of workers from large to small.')
+    await look('go-back')
+    await tab.answer({}, 'Go back')
+    await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Roll nodes'])
+    expect(await tab.page.getByRole('main').locator('.notice').allInnerTexts()).toEqual([])
+    expect((await stage.api.call('getStatus', {})).attention ?? []).toEqual([])
   })
 
   test('shows the Kubernetes version before and after an upgrade, and the revision of each member', async () => {

@@ -15,7 +15,7 @@ interface Outage {
   readonly since: number
   until?: number
   /** Kobe may date the outage this early. Beside a node without power, that is the node's last renewal of its Lease. */
-  readonly earliest: number
+  earliest: number
   /** Tells when the pods' conditions began to show the outage. Pods on a node without power look Ready for a while. */
   shownAt?: number
   /** Whether it began while the operator's watch was silent, or while no process ran. */
@@ -104,6 +104,8 @@ export class Outages {
     const isUnseen =
       this.isUnattended || this.#silence.since !== undefined || now - this.#silence.endedAt <= TOLERANCE_MS
     for (const outage of this.#seen) if (levels.get(outage.name + outage.loses)?.isUp !== false) outage.until ??= now
+    // Nothing shows that the node still had power when the pods of a running outage left it, after its last renewal.
+    for (const outage of this.#seen) if (outage.until === undefined) outage.earliest = Math.min(outage.earliest, since)
     for (const [key, { name, loses, isUp, pods }] of levels) {
       const { pods: before = 0, lostAt = 0 } = this.#counts.get(key) ?? {}
       if (!isUp && this.#up.has(key))

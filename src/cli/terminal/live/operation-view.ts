@@ -83,8 +83,9 @@ export const plainMessage = ({ message = '' }: Partial<OperationView>, isWide = 
   isWide ? message : withoutCodes(message)
 
 /** Returns the operation's phase as a verb phrase, such as `is running` or `has succeeded`. */
-export function phaseText({ phase, refused }: Pick<OperationView, 'phase' | 'refused'>): string {
+export function phaseText({ phase, refused, progress }: Pick<OperationView, 'phase' | 'refused' | 'progress'>): string {
   if (refused) return 'was refused'
+  if (phase === 'Succeeded' && progress?.skipped) return 'has ended'
   const verbs: Partial<Record<typeof phase, string>> = {
     Succeeded: 'has',
     Failed: 'has',

@@ -114,7 +114,8 @@ export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodP
   return [...Map.groupBy(entries, ({ set }) => set)].flatMap(([set, parts]) => {
     const own = parts.flatMap((part) => part.own)
     const waiting = own.filter(({ verdict }) => verdict !== 'Fits').length
-    const isAtRisk = set.mustStay > 0 && (parts.some(({ oneByOne }) => oneByOne) || waiting >= set.ready.length)
+    const isAtRisk =
+      set.mustStay > 0 && (parts.some(({ oneByOne }) => oneByOne) || set.ready.length - waiting < set.mustStay)
     return isAtRisk ? [...new Set(own.map(({ from }) => from))].sort().slice(1) : []
   })
 }

@@ -29,11 +29,13 @@ import { allWorkloads, budgetsCovering, nodeNameOf, podsOn, workloadOfPod } from
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { crowdedOut, roomProblem } from '../limits/room.ts'
 import { labelsAtRisk } from '../limits/successor-labels.ts'
+import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
-import { isRetried } from '../state/command.ts'
+import { isResumed, isRetried } from '../state/command.ts'
 import { nodesWithRoomMade } from '../state/make-room.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
+import { byLabel } from './user-order.ts'
 
 /**
  * The maximum number of nodes that are postponed because their pods fit nowhere else. Each such search is costly, as it
@@ -166,12 +168,15 @@ function refusedNodes(facts: RunFacts): ReadonlySet<string> | undefined {
 }
 
 /**
- * The ranks by which nodes are ordered, lowest first. A node that failed in an earlier operation goes before the nodes
- * that are sure to stop the run, because the cause of its failure may have been repaired.
+ * The ranks by which nodes are ordered, lowest first. A node whose drain failed in an earlier operation goes before the
+ * nodes that are sure to stop the run, because the cause of its failure may have been repaired.
  */
 const Turn = {
-  Damaged: 0,
-  Mending: 1,
+  Resumed: -2,
+  Damaged: -1,
+  Mending: 0,
+  /** If the cause of a failed change remains, other nodes would be restarted for nothing. */
+  FailedChange: 1,
   /** The machines that were added for a node's pods cost money while they wait. */
   WithRoomMade: 2,
   Free: 3,
@@ -223,26 +228,42 @@ export function failoverCost(facts: RunFacts, { name, node }: ClusterNode): numb
 
 const MAX_PODS = 10_000
 
-/** Returns a function that gives the rank of a node: its `Turn` plus its `failoverCost`. Lower ranks go first. */
+/** Returns the nodes whose change failed in an earlier operation, until one of them shows that the cause is gone. */
+export const unansweredFailures = memoize((facts: RunFacts): ReadonlySet<string> => {
+  const failed = (facts.observed.cluster.status?.failedChanges ?? []).flatMap((name) => facts.byName.get(name) ?? [])
+  return new Set(failed.every((member) => isWork(facts, member)) ? failed.map(({ name }) => name) : [])
+})
+
+/** Returns a function that gives the rank of a node: its `Turn`, then the user's order, then its `failoverCost`. Lower ranks go first. */
 export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const { scheduling, cluster } = facts.observed
   const turns = turnsByFindings(drainFindings(facts))
   const mending = mendingNodes(facts)
   const refused = refusedNodes(facts)
-  const failed = new Set(cluster.status?.failedNodes)
+  const failed = new Set(cluster.status?.failedNodes?.filter((name) => !cluster.status?.failedChanges?.includes(name)))
+  const unanswered = unansweredFailures(facts)
   const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
   const byRoom = (name: string): number => {
     if (nodesWithRoomMade(facts.observed).has(name)) return Turn.WithRoomMade
     return keepsEmptiedNodes(facts.profile) && !podsOn(facts, name).some(needsNewPlace) ? Turn.WithoutPods : Turn.Free
   }
   const byPods = (name: string): number => turns.get(name) ?? (mending?.has(name) ? Turn.Mending : byRoom(name))
+  const byFailure = ({ name, node }: ClusterNode, turn: number): number => {
+    if (failed.has(name)) return turnAfterFailure(turn)
+    const isEarly = unanswered.has(name) || (unanswered.size > 0 && node?.mark !== undefined)
+    return isEarly && turn < Turn.Doubtful ? Math.min(turn, Turn.FailedChange) : turn
+  }
   const byState = (member: ClusterNode): number => {
     const { name } = member
     if (isRetried(member) || (cluster.status?.damage && isDamaged(facts, member))) return Turn.Damaged
-    const turn = refused?.has(name) ? Turn.Undrainable : byPods(name)
-    return failed.has(name) ? turnAfterFailure(turn) : turn
+    return byFailure(member, refused?.has(name) ? Turn.Undrainable : byPods(name))
   }
-  return (member) => Math.max(byState(member), withoutRoom?.get(member.name) ?? 0) + failoverCost(facts, member)
+  return (member) => {
+    const turn = isResumed(member)
+      ? Turn.Resumed
+      : Math.max(byState(member), withoutRoom?.get(member.name) ?? Turn.Resumed)
+    return turn + byLabel(facts, member, failoverCost(facts, member))
+  }
 }
 
 /**

@@ -6,12 +6,13 @@
  * 2. As a rule, nodes that are already down go first, then nodes that are not Ready, then suspect nodes and nodes that
  *    an earlier run left marked. Nodes with database primaries, the operator's own node and workers whose drain is
  *    blocked go late (`blocked-nodes.ts`).
- *    Among equal workers, those with the most untried workloads go first.
+ *    Otherwise the label of `orderBy` decides, and among equal workers those with the most untried workloads go first.
  * 3. The batch takes at most as many nodes as `maxUnavailable` or the surge allows. Dead nodes get batches of their
  *    own.
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
+import { compareNaturally } from '../../../base/compare-naturally.ts'
 import { plural } from '../../../base/plural.ts'
 import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/blocking-pods.ts'
 import { isPostponed } from '../availability/long-jobs.ts'
@@ -25,15 +26,16 @@ import { isDead } from '../limits/repair.ts'
 import { crowdedOut, placementsOf, podsWithoutRoom } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
-import { isRetried } from '../state/command.ts'
+import { isResumed, isRetried } from '../state/command.ts'
 import { surgeRoom } from '../state/ledger.ts'
 import { named } from '../state/problem.ts'
 import { completedRestart } from '../state/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { surges } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
-import { blockageOf, discoverNoRoom, failoverCost, undrainableNodes } from './blocked-nodes.ts'
+import { blockageOf, discoverNoRoom, failoverCost, unansweredFailures, undrainableNodes } from './blocked-nodes.ts'
 import { inStages, type Stage } from './stages.ts'
+import { byLabel, orderValue } from './user-order.ts'
 
 export interface Work {
   /** The nodes that are still to be changed, as stages in the order in which they are worked on. */
@@ -76,14 +78,14 @@ export function workOf(facts: RunFacts): Work {
 }
 
 const inOrder = (candidates: readonly ClusterNode[]): ClusterNode[] =>
-  candidates.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : Number(a.name > b.name)))
+  candidates.toSorted((a, b) => rankOf(a) - rankOf(b) || compareNaturally(a.name, b.name))
 
 const ORDINARY = 3
 
 function rankOf(member: ClusterNode): number {
   if (isStopped(member)) return 0
   if (!isServing(member)) return 1
-  if (member.node?.mark !== undefined || isRetried(member)) return 2
+  if (member.node?.mark !== undefined || isRetried(member) || isResumed(member)) return 2
   return member.node?.holdsOperator === true ? 4 : ORDINARY
 }
 
@@ -108,7 +110,8 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
   )
   if (suspect !== undefined) return pickFrom(facts, suspect, suspect.candidates.filter(isSuspect))
   // An upgrade is not reordered by database primaries, because it has to begin with the first control node.
-  const cost = (member: ClusterNode): number => (facts.profile.changesVersion ? 0 : failoverCost(facts, member))
+  const cost = (member: ClusterNode): number =>
+    facts.profile.changesVersion ? 0 : byLabel(facts, member, failoverCost(facts, member))
   if (first.tier === undefined)
     return pickFrom(
       facts,
@@ -214,7 +217,23 @@ function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonl
 
 function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly ClusterNode[] {
   const dead = candidates.filter((member) => isDead(facts, member))
-  return dead.length > 0 ? dead : oneStatefulNode(facts, oneZoneEach(facts, group, fewestZones(facts, candidates)))
+  if (dead.length > 0) return dead
+  const alike = oneFailedChange(facts, oneOrderValue(facts, candidates))
+  return oneStatefulNode(facts, oneZoneEach(facts, group, fewestZones(facts, alike)))
+}
+
+function oneOrderValue(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
+  const [first] = candidates
+  if (first === undefined || facts.observed.operation.spec.orderBy === undefined) return candidates
+  return candidates.filter((member) => orderValue(facts, member) === orderValue(facts, first))
+}
+
+/** Keeps only one of the nodes whose change has failed before, because one shows whether the cause remains. */
+function oneFailedChange(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
+  const failed = unansweredFailures(facts)
+  const repeats = (member: ClusterNode): boolean => failed.has(member.name) && rankOf(member) >= ORDINARY
+  const first = failed.size === 0 ? undefined : candidates.find(repeats)
+  return first === undefined ? candidates : candidates.filter((member) => member === first || !repeats(member))
 }
 
 /**

@@ -127,7 +127,7 @@ function moved(observed: ManagedClusterObserved, problem: Problem | undefined): 
     return undefined
   const state = nextState(observed, problem === undefined)
   if (state === undefined) return undefined
-  const message = `${stateOf(cluster)} -> ${state}`
+  const message = `the state has changed from ${stateOf(cluster)} to ${state}`
   const why =
     problem === undefined
       ? note(NodeReason.Healthy, message)

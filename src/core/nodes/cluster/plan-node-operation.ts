@@ -27,6 +27,7 @@ import { obstacleRefusal } from '../replace/obstacles.ts'
 import { planReplace } from '../replace/plan-replace.ts'
 import { planRetirement } from '../retire/plan-retirement.ts'
 import { withGuardedTargets } from '../run/beside-autoscalers.ts'
+import { withUncordonsNamed } from '../run/lost-cordons.ts'
 import { withRoom } from '../run/make-room.ts'
 import { operationStatus } from '../run/operation-status.ts'
 import { planBatch } from '../run/plan-batch.ts'
@@ -110,7 +111,7 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
 function planGuarded(facts: RunFacts): Step {
   const guards = [withRefusedWrites, withRoom, withGuardedTargets, withRecords, protectData, withHooks]
   const step = guards.reduce((planned, guard) => guard(facts, planned), withSuspects(facts, planHeld))
-  return withCancellation(facts.observed, step)
+  return withCancellation(facts.observed, withUncordonsNamed(facts, step))
 }
 
 function planHeld(facts: RunFacts): Step {

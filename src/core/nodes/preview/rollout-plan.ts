@@ -13,6 +13,7 @@ import type { PodPlacement } from '../../placement/model.ts'
 import { placePods } from '../../placement/place-pods.ts'
 import type { Note } from '../../plan.ts'
 import { orderedGroups, type Work, workOf } from '../batches/pick-batch.ts'
+import { orderNotes } from '../batches/user-order.ts'
 import { refusal } from '../cluster/claim-cluster.ts'
 import type { LeftOut } from '../limits/left-out.ts'
 import { retainedDataNotes } from '../limits/local-data.ts'
@@ -43,7 +44,7 @@ import { differs, isForced, isStopped, type RunFacts, reasonsToUpdate, runFacts 
 import { isSuspect } from '../state/suspect.ts'
 import { drainTimeoutOf } from '../state/timeouts.ts'
 import type { OperationOptions } from '../targets/rotate-request.ts'
-import { groupsToStore, refuseStored, settingsProblems } from '../targets/store-settings.ts'
+import { groupsToStore, refuseStored, settingsChanges, settingsProblems } from '../targets/store-settings.ts'
 import { dryRun } from './dry-run.ts'
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
 import type { DrainedTogether } from './foreseen-gaps.ts'
@@ -97,6 +98,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
       reason,
       message,
     })),
+    settingsChanges: settingsChanges(observed.cluster.spec.nodeGroups, facts.spec.nodeGroups),
     forcesDrainAfter: batches.length === 0 ? undefined : forcesDrainAfter(facts),
     totalNodes: batches.reduce((sum, { nodes }) => sum + nodes.length, 0),
     estimateMs: batches.reduce((sum, { estimateMs }) => sum + estimateMs, 0),
@@ -198,7 +200,7 @@ function* rolloutBatches(facts: RunFacts, work: Work, pace: Pace): Steps<Planned
   return {
     batches,
     placements: predicted.flatMap(({ placements }) => placements),
-    notes: [...notes, ...trialNotes(facts, predicted)],
+    notes: [...orderNotes(facts, predicted), ...notes, ...trialNotes(facts, predicted)],
     gaps,
   }
 }

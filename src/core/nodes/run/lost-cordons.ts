@@ -88,3 +88,14 @@ export function nameWithPods({ name, pods }: LostCordon): string {
   if (pods.length === 0) return name
   return `${name} (pods that may be interrupted${pods.length < MAX_EXPOSED_PODS ? ':' : ' include'} ${pods.join(', ')})`
 }
+
+/** Returns the step with a warning for each node that it cordons again, because another controller may be at work there. */
+export function withUncordonsNamed(facts: RunFacts, step: Step): Step {
+  const notes = (step.actions ?? []).flatMap((action) => {
+    const node = action.kind === 'CordonNode' ? facts.byName.get(action.node)?.node : undefined
+    if (!node?.wasUncordoned || facts.lock.lostCordons?.some(({ name }) => name === node.name)) return []
+    const message = `somebody has uncordoned ${node.name}, and Kobe cordons it again`
+    return note(NodeReason.CordonLost, message, 'Warning', aboutNode(node.name, node.uid))
+  })
+  return notes.length === 0 ? step : { ...step, notes: [...(step.notes ?? []), ...notes] }
+}

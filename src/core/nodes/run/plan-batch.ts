@@ -4,6 +4,7 @@
  * and the stop itself also waits while `maxUnavailable` is reached. Neither holds back a node that is already down.
  */
 
+import { byCause } from '../../../api/causes.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import {
   type Batch,
@@ -161,7 +162,7 @@ function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], k
 
   const [first] = failures.filter(({ reason }) => reason !== NodeReason.BatchFailed)
   if (first !== undefined) {
-    const message = failures.map((failure) => `${failure.name}: ${failure.message}`).join('; ')
+    const message = byCause(failures).join('; ')
     const restored = failures.some(({ reason }) => reason === NodeReason.Restored)
     const reason = restored ? NodeReason.Restored : first.reason
     const outcome = { phase: 'Failed' as const, reason, message: fitStatus(message) }

@@ -48,7 +48,7 @@ import {
   remainingFailure,
   resultOf,
 } from './result.ts'
-import { failedNodesAfter, upgradeAfter } from './unrepaired.ts'
+import { failedChangesAfter, failedNodesAfter, upgradeAfter } from './unrepaired.ts'
 
 /**
  * Returns the next writes that clean up the nodes. Cordons are removed in one reconcile and taints and guards in a
@@ -169,6 +169,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     ...ledger,
     daemonSets: (ledger.replacements ?? ledger.surges) && status.daemonSets,
     failedNodes: failedNodesAfter(facts),
+    failedChanges: failedChangesAfter(facts),
     damage: damageAfter(facts, outcome),
     openBudgets: openBudgetsAfter(facts, outcome),
     neededLabels:

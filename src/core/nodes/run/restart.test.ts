@@ -9,7 +9,7 @@ import {
   observedNodes,
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
-import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
+import type { RestartRequest } from '../../../api/v1alpha1/rollout-fields.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 
 function plan(restart: RestartRequest, { machine, node = {} }: MemberOptions, now = T0) {

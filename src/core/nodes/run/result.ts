@@ -1,5 +1,6 @@
 /** Builds what an operation reports when it ends: its result, its message, and the `lastError` of its cluster. */
 
+import { byCause } from '../../../api/causes.ts'
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
@@ -35,6 +36,7 @@ import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../state/suspect.ts'
 import { describeClosedSpares } from './beside-autoscalers.ts'
+import { formerSettings } from './former-settings.ts'
 import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
 import { describeRefusedWrites } from './refused-writes.ts'
@@ -49,6 +51,7 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
     judgedBy: judgedBy(facts, outcome),
     suspects: bounded(suspects(facts), MAX_LISTED),
     isChangeInDoubt: isChangeInDoubt(facts) || undefined,
+    formerSettings: outcome.phase === 'Failed' ? bounded(formerSettings(facts), MAX_LISTED) : undefined,
     leftOut: bounded(
       leftOut(facts, outcome).map((one) => ({ ...one, message: truncate(one.message) })),
       MAX_LISTED,
@@ -164,12 +167,7 @@ export function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | 
 export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
-    ...list(
-      'left out',
-      leftOut(facts, outcome)
-        .filter(isWorthNaming)
-        .map(({ name, message }) => `${name}: ${message}`),
-    ),
+    ...list('left out', byCause(leftOut(facts, outcome).filter(isWorthNaming))),
     ...list('blocked too', alsoBlocked(facts, outcome)),
     ...list(
       isDeleted(facts) || hasUnclearSurge(facts) ? 'left to you' : 'left for the next rotation',

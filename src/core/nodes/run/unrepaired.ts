@@ -29,6 +29,16 @@ export function failedNodesAfter(facts: RunFacts): string[] | undefined {
   return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
 }
 
+/** Returns those of `failedNodesAfter` that were taken down in place, so that their change has failed and not their drain. */
+export function failedChangesAfter(facts: RunFacts): string[] | undefined {
+  const names = failedNodesAfter(facts)?.filter((name) => {
+    const entry = facts.entries.get(name)
+    if (entry?.failed === undefined) return facts.observed.cluster.status?.failedChanges?.includes(name)
+    return facts.profile.fate === 'Returns' && entry.stopRequestedAt !== undefined
+  })
+  return names?.length ? names : undefined
+}
+
 /** Returns `status.upgrade` for the time after this operation. */
 export function upgradeAfter(
   { observed, batch, byName }: RunFacts,

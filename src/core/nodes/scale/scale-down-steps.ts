@@ -1,5 +1,6 @@
 /** Contains the steps that both phases of a scale-down share. */
 
+import { byCause } from '../../../api/causes.ts'
 import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
@@ -42,7 +43,7 @@ export function failBatch(facts: RunFacts, batch: Batch, views: readonly StepVie
   const bystander = { reason: NodeReason.BatchFailed, message: 'kept, because another node could not be drained' }
   const nodes = views.map(({ entry, change }) => ({ ...entry, failed: change?.failed ?? bystander }))
   const causes = nodes.filter(({ failed }) => failed !== bystander)
-  const details = causes.map(({ name, failed }) => `${name}: ${failed.message}`).join('; ')
+  const details = byCause(causes.map(({ name, failed }) => ({ name, ...failed }))).join('; ')
   const step = fail(
     { ...facts, lock: { ...facts.lock, batch: { ...batch, nodes } } },
     {

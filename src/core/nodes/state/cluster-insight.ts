@@ -1,8 +1,10 @@
 /** Defines the read-only queries about a managed cluster, which the HTTP API calls and the controllers implement. */
+
 import type { ManagedCluster, NodeSelector, NodeSettings, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperationSpec, RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
+import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { REPLACE_FIELDS } from '../../../api/v1alpha1/replace-fields.ts'
+import type { RestartRequest } from '../../../api/v1alpha1/rollout-fields.ts'
 import type { FindingKind } from '../../drain/preview.ts'
 import type { Judgement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
@@ -45,6 +47,7 @@ export interface RolloutRequest
   readonly maxUnavailable?: number | string
   /** Whether the cluster's only schedulable worker may be taken down. The default is false. */
   readonly allowLastWorker?: boolean
+  readonly orderBy?: string
   readonly selector?: NodeSelector
   readonly restart?: RestartRequest
 }
@@ -52,7 +55,7 @@ export interface RolloutRequest
 export interface RotateRequest
   extends Pick<
     RolloutRequest,
-    'maxUnavailable' | 'allowLastWorker' | 'selector' | 'overrides' | keyof typeof REPLACE_FIELDS
+    'maxUnavailable' | 'allowLastWorker' | 'orderBy' | 'selector' | 'overrides' | keyof typeof REPLACE_FIELDS
   > {
   readonly image?: string
   /** The names or types of the node groups that get the image. The default is the groups that have a selected node. */
@@ -176,6 +179,8 @@ export interface RolloutPlan {
   readonly estimateMs: number
   /** A readable description of what the estimate is based on. */
   readonly estimateBasis: string
+  /** How the request changes the stored settings of the groups. It does that even if no node has to change. */
+  readonly settingsChanges?: string[]
   /** Whether the duration is unknown, so that the estimates are only the timeouts. */
   readonly estimateUnknown?: boolean
   readonly notes: readonly Note[]

@@ -77,3 +77,6 @@ export const unplannedOutage = (facts: ClusterFacts): Problem | undefined =>
 
 /** Returns true if the user has asked to run the command for this node again, and it has not started yet. */
 export const isRetried = ({ machine }: ClusterNode): boolean => machine?.command?.isRetried === true
+
+/** Returns true if the node was in progress when the run stopped, so that the resumed run begins with it. */
+export const isResumed = ({ machine }: ClusterNode): boolean => machine?.command?.isResumed === true

@@ -44,4 +44,5 @@ export const remedySubjectOf = (operation: NodeOperation): RemedySubject => ({
   reason: reasonOf(operation),
   refused: isRefused(operation),
   cancelRequested: operation.spec.cancel,
+  result: operation.status?.result,
 })

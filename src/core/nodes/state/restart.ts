@@ -6,7 +6,7 @@
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
+import type { RestartRequest } from '../../../api/v1alpha1/rollout-fields.ts'
 import type { ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 
 /** The Node condition type that conventionally signals that a reboot is required. */

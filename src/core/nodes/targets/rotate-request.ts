@@ -69,6 +69,7 @@ export function optionsOf(request: RotateRequest & Pick<OperationOptions, 'overr
     createdBefore,
     selector,
     groups: request.groups?.slice(),
+    orderBy: request.orderBy,
     overrides: request.overrides,
   })
 }

@@ -4,6 +4,7 @@ import type { ManagedCluster, NodeGroup, NodeSettings } from '../../../api/v1alp
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { sameStatus } from '../../status-equality.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { ClusterFacts, ClusterNode, ManagedClusterObserved } from '../model.ts'
 import type { ProviderProblems, Settings } from '../provider-facts.ts'
@@ -83,6 +84,18 @@ export function groupsToStore(
 ): ReturnType<typeof withSettings> {
   const isBefore = groups.every(({ settings }) => Object.keys(settings).length === 0)
   return withSettings(isBefore ? firstSettings(groups, clusterWide, members) : groups, asked)
+}
+
+/** Returns each difference between the stored settings and the asked ones as text, or undefined if there is none. */
+export function settingsChanges(stored: readonly NodeGroup[], asked: readonly NodeGroup[]): string[] | undefined {
+  const changes = asked.flatMap(({ name, settings }) => {
+    const before = stored.find((group) => group.name === name)?.settings ?? {}
+    const show = (value: unknown): string => (value === undefined ? 'unset' : String(value) || 'none')
+    return (Object.keys({ ...before, ...settings }) as (keyof typeof settings)[])
+      .filter((field) => !sameStatus(before[field], settings[field]))
+      .map((field) => `${field} of ${name} from ${show(before[field])} to ${show(settings[field])}`)
+  })
+  return changes.length === 0 ? undefined : changes
 }
 
 /** Returns every reason why the stored settings cannot be rolled out. */

@@ -112,5 +112,6 @@ export function completePlan(planned: Planned): RolloutPlan {
     'package locks and shutdown inhibitors are not checked, because Kobe runs no pod on the nodes',
   )
   const notes = planned.record.options.retirement ? plan.notes : [...plan.notes, locks]
-  return omitUndefined({ ...plan, refused, notes, estimateBasis: 'it depends on the command' })
+  const basis = planned.record.options.retirement?.hasCommand === false ? 'how fast the pods start' : 'the command'
+  return omitUndefined({ ...plan, refused, notes, estimateBasis: `it depends on ${basis}` })
 }

@@ -1,7 +1,7 @@
 /** Cleans up after a run of `kobe node maintain` or `retire`, reports what is left to do, and chooses the exit code. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
-import { remedyFor } from '../../../../api/causes.ts'
+import { byCause, remedyFor } from '../../../../api/causes.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED } from '../../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../../base/plural.ts'
@@ -16,6 +16,7 @@ import {
 import { isSuspectOfRun, type NodeChanges, nodeChanges } from '../../../../core/maintain/node-changes.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-release.ts'
 import { isFinished, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { RUNS_KOBE } from '../../../../core/maintain/targets.ts'
 import { leaderClient } from '../../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { listNodes, releaseNodes } from '../../../../operator/maintain/node-marks.ts'
@@ -26,20 +27,35 @@ import type { Run } from './follow-run.ts'
 import { writeReport } from './report-file.ts'
 import { howToReplaceSuspects, type RetirementResult, retirementResult } from './retirement.ts'
 import { printRunResult, type RunResult } from './run-result.ts'
-import { cordonedNodes, unreleasedError, withRetries } from './session.ts'
+import type { Session } from './session.ts'
+import { cordonedNodes, isText, unreleasedError, withRetries } from './session.ts'
 import { type WayOut, wayOut } from './way-out.ts'
 
 const MAX_NAMED = 20
 
-export const leftOutError = (nodes: readonly string[], why: string | undefined): UserError =>
-  new UserError(`${plural(nodes.length, 'node was', 'nodes were')} left out: ${someOf(nodes, MAX_NAMED)}`, {
-    why,
+/**
+ * Throws if nodes were left out. A schedule may run in the cluster, and then on another node each time, so its own node
+ * is only named.
+ */
+export function requireNoneLeftOut(
+  { context, request }: Session,
+  nodes: readonly { readonly name: string; readonly message: string }[],
+): void {
+  const names = nodes.map(({ name }) => name)
+  if (names.length === 0) return
+  if (request.isScheduled && nodes.every(({ message }) => message === RUNS_KOBE)) {
+    if (isText(context)) context.output.line(`Only ${someOf(names)} is left, because Kobe is running on it.`)
+    return
+  }
+  throw new UserError(`${plural(names.length, 'node was', 'nodes were')} left out: ${someOf(names, MAX_NAMED)}`, {
+    why: byCause(nodes.slice(0, MAX_NAMED)).join('; '),
     fix: 'remove the cause, and start a new run that names them with --node',
     code: 'UnfinishedRun',
     exitCode: EXIT.operationFailed,
   })
+}
 
-function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
+function howToGoOn({ request, store: { record } }: Run, { suspects }: RunResult): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
   const choices = unfinishedCommands(record).map(([name, command]) => {
     const flags = `--retry ${name} or --assume-done ${name}`
@@ -49,7 +65,8 @@ function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
       ? `that waits for ${name} again, unless you add ${flags}`
       : `that runs it again for ${name}, unless you add --assume-done ${name}`
   })
-  return ['repeat your command line with --resume', ...choices, 'or give up with --abort'].join('; ')
+  const repeat = `repeat your command line${request.isScheduled && choices.length === 0 ? '' : ' with --resume'}`
+  return [repeat, ...choices, 'or give up with --abort'].join('; ')
 }
 
 /**
@@ -136,7 +153,7 @@ export async function endRun(run: Run, ended: OperationView | undefined, request
   if (ended?.phase === 'Succeeded' && result.unreleased.length > 0) throw unreleasedError(run, result.unreleased)
   if (!isPostponed(run, ended)) return judge(run, result, ended)
   throw new UserError(`the time of --until has passed, with ${plural(result.notDone.length, 'node')} to go`, {
-    fix: howToGoOn(run.store.record, result),
+    fix: howToGoOn(run, result),
     code: 'UnfinishedRun',
     exitCode: EXIT.timeout,
   })
@@ -156,8 +173,8 @@ function repairOf(
 }
 
 function remedyOfRun(run: Run, result: RunResult, reason: string | undefined): string {
-  const { request, store } = run
-  const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(store.record, result)
+  const { request } = run
+  const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(run, result)
   if (reason === NodeReason.OldPoolGrows) return remedyFor(reason, request.verb) ?? goOn()
   const next = result.resumable ? goOn() : 'start a new run, because no node was drained'
   return [remedyFor(reason, request.verb), next].filter(Boolean).join('; then ')
@@ -169,7 +186,11 @@ function judge(run: Run, result: RunResult, ended: OperationView | undefined): E
   const cause = causeText(context, ended)
   const why = cause && [cause, ...checks.lastLinesFor(cause)].join('. ')
   if (phase === 'Succeeded' && !result.resumable) {
-    if (result.notDone.length > 0) throw leftOutError(result.notDone, why)
+    const causeOf = (node: string) => ended?.result?.leftOut?.find(({ name }) => name === node)?.message
+    requireNoneLeftOut(
+      run,
+      result.notDone.map((name) => ({ name, message: causeOf(name) ?? 'it is not done' })),
+    )
     return EXIT.ok
   }
   const fix = remedyOfRun(run, result, reason)

@@ -122,6 +122,11 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
       'write the timeline to this file, also after a failure: JSON if it ends with .json, otherwise Markdown',
     complete: 'file',
   },
+  {
+    flags: '--scheduled',
+    description:
+      'for a schedule: continue the unfinished run that this option began, or else start one; the node that Kobe runs on may be left out',
+  },
   { flags: '--resume', description: 'continue the unfinished run; a command that failed runs again' },
   repeated(
     '--retry <node>',

@@ -36,11 +36,11 @@ import { type ClusterChoice, clusterChoice } from '../kubeconfig-options.ts'
 import { abortRun } from './abort.ts'
 import { askOnlyIf, requirePlaysFor, warnOfShellSyntax } from './ask-nodes.ts'
 import { completePlan, plannedNodes, withLateReboots } from './complete-plan.ts'
-import { endRun, leftOutError } from './end-run.ts'
+import { endRun, requireNoneLeftOut } from './end-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
 import { requireProgram, runNodeCommand } from './node-command.ts'
-import { newRecord, recordToResume, refuseOtherCommand, refuseUnfinished } from './prepare.ts'
+import { asScheduledResume, newRecord, recordToResume, refuseOtherCommand, refuseUnfinished } from './prepare.ts'
 import { askRequester, requireReportFile } from './report-file.ts'
 import { type MaintainRequest, parseRequest, parseRetirement } from './request.ts'
 import { RunChecks } from './run-checks.ts'
@@ -80,11 +80,9 @@ export async function runRequest(
   if (isText(context)) output.line(describeCluster(cluster))
   try {
     await requireRights(session, RUN_RIGHTS)
-    if (request.mode !== 'start' && !request.isDryRun) await takeLock(session)
-    const stored = await readRun(cluster.client)
-    refuseOtherCommand(request, stored)
+    const [resolved, stored] = await findRun(session)
     if (request.mode === 'abort') return await abortRun(session, stored)
-    return await planAndRun(session, stored, choice)
+    return await planAndRun({ ...session, request: resolved }, stored, choice)
   } catch (error) {
     if (!lock.wasAcquired) signal.throwIfAborted()
     throw clusterError(cluster, error, GRANT_RIGHTS)
@@ -92,6 +90,20 @@ export async function runRequest(
     await lock.release().catch((error) => output.note(`kobe: the lock is left to expire: ${errorMessage(error)}`))
     closing.abort()
   }
+}
+
+/** Reads the unfinished run, under the lock if the request may change it, and decides whether `--scheduled` continues it. */
+async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | undefined]> {
+  const { request, cluster } = session
+  const mayResume = request.mode === 'start' && request.isScheduled && (await readRun(cluster.client)) !== undefined
+  if ((request.mode !== 'start' || mayResume) && !request.isDryRun) await takeLock(session)
+  const stored = await readRun(cluster.client)
+  refuseOtherCommand(request, stored)
+  if (!mayResume || stored === undefined) return [request, stored]
+  const resumed = asScheduledResume(request, stored)
+  if (isText(session.context))
+    session.context.output.line(`Continuing the run that began at ${stored.record?.startedAt}.`)
+  return resumed
 }
 
 /**
@@ -217,12 +229,13 @@ async function claim(
 ): Promise<boolean> {
   const { context, request, cluster, store, checks } = session
   const isNew = request.mode === 'start'
-  const leftOut = plan.leftOut.map(({ node }) => node)
   requireAccepted(plan)
   // A run that cannot empty its only node is stored all the same, so that it can be resumed with --assume-done.
   if (isNew && plan.totalNodes === 0 && !plan.leftOut.some(({ reason }) => reason === NodeReason.NodeNotEmpty)) {
-    if (leftOut.length > 0)
-      throw leftOutError(leftOut, plan.leftOut.map(({ node, message }) => `${node}: ${message}`).join('; '))
+    requireNoneLeftOut(
+      session,
+      plan.leftOut.map(({ node, message }) => ({ name: node, message })),
+    )
     return false
   }
   await requireConsent(session, questionOf(session, plan))

@@ -45,11 +45,30 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun 
   )
 }
 
-export function refuseUnfinished(stored: StoredRun | undefined): void {
+/**
+ * Returns the request and the stored run with which `--scheduled` continues. Its command line is complete, so an option
+ * that has been removed from it no longer applies. The number of checks is kept, so that a missing one is refused.
+ */
+export function asScheduledResume(request: MaintainRequest, stored: StoredRun): [MaintainRequest, StoredRun] {
+  const record = readable(stored)
+  if (!record.options.scheduled) refuseUnfinished(stored, 'that --scheduled did not begin')
+  if (!sameStatus(request.selection, record.selection)) refuseUnfinished(stored, 'with other selectors')
+  const options = omitUndefined<RunRecord['options']>({
+    ...RUN_DEFAULTS,
+    checks: record.options.checks,
+    scheduled: true,
+  })
+  return [
+    { ...request, mode: 'resume', onlyIf: undefined },
+    { ...stored, record: { ...record, options } },
+  ]
+}
+
+export function refuseUnfinished(stored: StoredRun | undefined, which?: string): void {
   if (stored === undefined) return
   const record = readable(stored)
   throw unfinishedRun(
-    'this cluster has an unfinished run',
+    ['this cluster has an unfinished run', which].filter(Boolean).join(' '),
     `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes have had their turn; ${stored.writer} worked on it last`,
     'if it is no longer running, continue it with --resume or give it up with --abort',
   )
@@ -67,7 +86,7 @@ export function newRecord(request: MaintainRequest, stored: StoredRun | undefine
   return omitUndefined({
     id: `${verb}-${randomHex(4)}`,
     startedAt: formatTimestamp(Date.now()),
-    options: { ...RUN_DEFAULTS, ...options },
+    options: { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && { scheduled: true }) },
     selection,
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
     commands: new Map(),

@@ -28,6 +28,8 @@ import { parseUntil } from './until-option.ts'
 export interface MaintainRequest extends Resumption {
   readonly verb: 'maintain' | 'retire'
   readonly mode: 'start' | 'resume' | 'abort'
+  /** True with `--scheduled`. The mode `start` then becomes `resume` if that option has left an unfinished run. */
+  readonly isScheduled: boolean
   readonly command: readonly string[]
   /** The name under which the output shows the command, if Kobe built the command itself, as `kobe node drill` does. */
   readonly commandTitle?: string | undefined
@@ -79,6 +81,14 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
 function requireCommand({ options, rest }: CommandInput, example: string): void {
   if (!rest[0] && !options.abort && !options.dryRun)
     throw usageError('the command is missing', `add it after \`--\`, as in \`kobe node ${example}\``)
+}
+
+function refuseStandingDamage({ options }: CommandInput): void {
+  if (options.scheduled && options.acceptDamage && !options.resume)
+    throw usageError(
+      '--accept-damage would let every scheduled run ignore what the one before has broken',
+      'remove it, or add --resume to accept the damage once',
+    )
 }
 
 function refuseContradictions(input: CommandInput): void {
@@ -183,6 +193,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
   refuseStrayOptions(input, verb === 'retire')
   if (verb === 'maintain') requireCommand(input, 'maintain -- ./patch.sh {node}')
   refuseContradictions(input)
+  refuseStandingDamage(input)
   const flag = (name: OptionName): boolean | undefined =>
     input.options[name] === undefined ? undefined : input.options[name] === true
   const { selector, groups = ['workers'], ...limits } = scopeOf(input)
@@ -190,6 +201,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
   return {
     verb,
     mode: (['abort', 'resume'] as const).find(flag) ?? 'start',
+    isScheduled: flag('scheduled') === true,
     command: input.rest,
     onlyIf: onlyIfOf(input),
     checks: checksOf(input),

@@ -34,6 +34,7 @@ export const refusal = (message: string, why: string | undefined, fix: string): 
   new UserError(message, { why, fix, exitCode: EXIT.refused })
 
 export async function takeLock({ context: { signal, output }, lock }: Session): Promise<void> {
+  if (lock.wasAcquired) return
   const holder = await lock.acquire(signal, (name) =>
     output.hint(`${name} has the lock; waiting to see whether it is still running`),
   )

@@ -217,13 +217,21 @@ export function openTrialProblem(facts: RunFacts): Problem | undefined {
 }
 
 /**
+ * Keeps a machine that would go for good until a running soak is over. Pods that wait for the batch rule out a wait for
+ * pods to become Ready, but a soak ends by itself.
+ */
+const soakBesideWaitingPods = (facts: RunFacts, isDrained: boolean): Problem | undefined =>
+  isDrained && facts.profile.fate !== 'Returns' && podsOnTrial(facts).length > 0 ? soakProblem(facts) : undefined
+
+/**
  * Returns why the batch must wait for evidence that pods run on the nodes changed so far, or undefined if it need not
  * wait. The evidence is a moved pod that stays Ready on such a node for the soak time. `isDrained` is false when the
  * caller is about to evict the batch's pods, and true when it is about to take the drained nodes down.
  */
 export function proofProblem(facts: RunFacts, isDrained = false): Problem | undefined {
   const failing = failingOnTargets(facts)
-  if (failing !== undefined || !hasTrials(facts) || hasPodsWaitingForBatch(facts)) return failing
+  if (failing !== undefined || !hasTrials(facts)) return failing
+  if (hasPodsWaitingForBatch(facts)) return soakBesideWaitingPods(facts, isDrained)
   if (!lacksProof(facts)) return isDrained ? openTrialProblem(facts) : undefined
   const pod = unreadyOnTargets(facts).unready[0] ?? readyOnTargets(facts)[0]
   if (pod === undefined) return unplacedProblem(facts, isDrained ? disturbedWorkloads(facts) : triedWorkloads(facts))

@@ -1,0 +1,138 @@
+/** A long run with nobody beside it: through an unsteady proxy, on a schedule, and with any kubeconfig that kubectl reads. */
+
+import { beforeAll, describe, expect, test } from 'vitest'
+import { stringify } from 'yaml'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
+import { startUnsteadyProxy } from '../../support/fakes/unsteady-proxy.ts'
+import { kubeconfigText } from '../../support/fixtures/kubeconfig.ts'
+import { KUBECONFIGS, startWitness } from '../../support/harness/kubeconfig-table.ts'
+import { expectEnd, installCli, startMaintainWorld } from '../../support/harness/maintain-world.ts'
+import { needs } from '../../support/needs.ts'
+import { KUBECTL, NODE, run } from '../../support/run.ts'
+
+let cli: string
+beforeAll(async () => {
+  const installed = await installCli()
+  cli = installed.cli
+  return installed[Symbol.dispose]
+}, 300_000)
+
+const workers = (count: number): string[] => Array.from({ length: count }, (_, index) => `worker-${index + 1}`)
+
+describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
+  test('finishes 30 nodes through a proxy that throttles, expires tokens and closes idle connections', async () => {
+    await using world = await startMaintainWorld(cli, { workers: 30 })
+    const unsteadiness = { throttlesEvery: 20, tokenSeconds: 7, idleMs: 4_000 }
+    using proxy = await startUnsteadyProxy(stringify(world.config), unsteadiness)
+    // The plugin names no expiry, so only a 401 tells Kobe that a token is old.
+    const exec = { command: 'sh', args: ['-c', 'echo "{\\"status\\":{\\"token\\":\\"$(date +%s)\\"}}"'] }
+    world.write('unsteady.yaml', kubeconfigText(proxy.cluster.server, { exec }, proxy.cluster))
+    // While this command waits, no pod changes, so the watch of pods is idle too.
+    world.script('worker-1', 'hold')
+    const patching = world.maintain('--kubeconfig unsteady.yaml --max-unavailable 5 --soak 1s')
+    await patching.runsFor('worker-1')
+    const { expired } = proxy.counts
+    await patching.reaches(
+      'two more tokens have expired',
+      () => proxy.counts.expired >= expired + 2 && proxy.counts.closed > 0,
+    )
+    world.release('worker-1')
+    const output = await expectEnd(patching, 0, '30 of 30 nodes done.')
+    expect(output).not.toMatch(/Not watched|^kobe: /m)
+    expect([world.ran().toSorted(), await world.leftovers()]).toEqual([workers(30).toSorted(), []])
+    expect(proxy.counts.throttled).toBeGreaterThan(10)
+    expect(proxy.counts.podLists).toBe(1)
+  })
+
+  test('--scheduled finishes after --until, a failed drain and kill -9, and patches each node once', async () => {
+    await using world = await startMaintainWorld(cli, { workers: 4 })
+    world.write('needs-patch', '#!/bin/sh\n! grep -qx "$1" ran')
+    const tonight = (until = '1h', variables = {}) =>
+      world.maintain(
+        `--scheduled --only-if './needs-patch {node}' --until ${until} --drain-timeout 3s --soak 0s`,
+        variables,
+      )
+    const budget = { namespace: 'default', name: 'closed' }
+    const closeBudget = () =>
+      world.client.create(DISRUPTION_BUDGETS, { metadata: budget, spec: { maxUnavailable: 0, selector: {} } })
+
+    world.write('ran', '')
+    world.script('worker-1', 'hold')
+    const late = tonight('8s')
+    const startedAt = Date.now()
+    await late.runsFor('worker-1')
+    await late.reaches('the time has passed', () => Date.now() > startedAt + 12_000)
+    world.release('worker-1')
+    await expectEnd(late, 5, 'with 3 nodes to go', 'repeat your command line;')
+
+    await closeBudget()
+    await expectEnd(tonight(), 9, 'Continuing the run that began at', 'the run has failed')
+    const killed = tonight()
+    await killed.says('draining')
+    killed.child.kill('SIGKILL')
+    await killed.ended
+    await expectEnd(world.maintain('--scheduled --node worker-2'), 11, 'an unfinished run with other selectors')
+    await world.client.delete(DISRUPTION_BUDGETS, budget)
+
+    await expectEnd(
+      tonight('1h', { KOBE_NODE_NAME: 'worker-4' }),
+      0,
+      'Only worker-4 is left, because Kobe is running on it.',
+    )
+    await expectEnd(tonight('1h', { KOBE_NODE_NAME: 'worker-4' }), 0, 'Only worker-4 is left')
+    await expectEnd(tonight(), 0, '1 of 1 node done.')
+    await expectEnd(tonight(), 0, 'Nothing to roll.')
+    expect([world.ran().toSorted(), await world.leftovers()]).toEqual([workers(4), []])
+  })
+
+  test("--scheduled leaves somebody's run alone, and refuses what --resume refuses", async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'exit 1')
+    await expectEnd(world.maintain(), 9, 'the run has failed')
+    await expectEnd(world.maintain('--scheduled'), 11, 'an unfinished run that --scheduled did not begin')
+    await expectEnd({ ended: world.abort() }, 0)
+    world.script('worker-2', 'hold')
+    const killed = world.maintain('--scheduled --node worker-2')
+    await killed.runsFor('worker-2')
+    killed.child.kill('SIGKILL')
+    await expectEnd(world.maintain('--scheduled --node worker-2'), 11, 'a command of this run may still be running')
+    await expectEnd(world.maintain('--scheduled --accept-damage'), 2, 'add --resume to accept the damage once')
+    expect(world.ran()).toEqual(['worker-1', 'worker-2'])
+  })
+
+  test('--order-by takes one value after another, as its plan says, and names an uncordon', async () => {
+    await using world = await startMaintainWorld(cli, { workers: 5 })
+    const patchNode = (name: string, body: object) => world.client.patch(NODES, { name }, { type: 'merge', body })
+    for (const [node, rack] of Object.entries({ 2: 'r10', 3: 'r2', 4: 'r10', 5: 'r1' }))
+      await patchNode(`worker-${node}`, { metadata: { labels: { rack } } })
+    const flags = '--order-by rack --max-unavailable 3 --soak 0s'
+    const plan = JSON.parse(await expectEnd(world.maintain(`${flags} --dry-run -o json`), 0))
+    const batches = plan.batches.map(({ nodes }: { nodes: { name: string }[] }) => nodes.map(({ name }) => name).sort())
+    expect(batches).toEqual([['worker-5'], ['worker-3'], ['worker-2', 'worker-4'], ['worker-1']])
+    const patching = world.maintain(`${flags} --load-balancer-delay 3s`)
+    await patching.reaches('worker-5 is cordoned', async () => (await world.cordoned()).includes('worker-5'))
+    await patchNode('worker-5', { spec: { unschedulable: null } })
+    await expectEnd(
+      patching,
+      0,
+      'by the label rack: r1, r2, r10, and then 1 node without it',
+      'somebody has uncordoned worker-5',
+    )
+    const [first, second, ...rest] = world.ran()
+    expect([[first], [second], rest.slice(0, 2).sort(), rest.slice(2)]).toEqual(batches)
+  })
+})
+
+describe.runIf(needs('kubectl'))('kubectl and Kobe send the same request', { timeout: 60_000 }, () => {
+  test.each(Object.keys(KUBECONFIGS))('with %s', async (name) => {
+    await using witness = await startWitness()
+    const { file, isRefused } = witness.write(name)
+    const env = { HOME: witness.directory }
+    await run(KUBECTL, ['--kubeconfig', file, 'get', '--raw', '/api/v1/nodes'], { env })
+    const ofKubectl = witness.takeFirstRequest()
+    const { stderr } = await run(NODE, [cli, 'node', 'check', '--kubeconfig', file], { env })
+    expect(witness.takeFirstRequest(), stderr).toEqual(ofKubectl)
+    expect(ofKubectl === undefined).toBe(isRefused)
+  })
+})
