@@ -1,12 +1,11 @@
 import { type Attention, describeObjects, mostUrgentFirst } from '../../client/describe-attention.ts'
-import type { Tone } from './badge.tsx'
 import { Elapsed, List, Notice } from './layout.tsx'
 import { Prose, Sentence } from './prose.tsx'
 
 const TONES = { error: 'bad', warning: 'warn', note: 'idle' } as const
 
 /** A failed operation has the colour that it has on its cluster's own page. */
-const toneOf = ({ name, severity }: Attention): Tone =>
+const toneOf = ({ name, severity }: Attention): (typeof TONES)[Attention['severity']] =>
   name.endsWith('/outcome') && severity === 'warning' ? 'bad' : TONES[severity]
 
 export function AttentionList({ entries }: { entries: readonly Attention[] }) {

@@ -38,9 +38,18 @@ export const NoEvents = () => (
   <Empty title="No recent events">Events appear here as they happen. The host keeps them for about an hour.</Empty>
 )
 
+/** Leaves out a node's warning if a later one about the same object names that node and gives the same cause. */
+const withoutRepeatedCauses = (events: Events): Events =>
+  events.filter(({ warning, about, message }, index) => {
+    const [, node = '', cause = ''] = (warning && /^(\S+): (.+)/s.exec(message)) || []
+    const repeats = (later: Events[number]): boolean =>
+      later.about === about && later.message.split(/[\s,:]+/).includes(node) && later.message.includes(cause)
+    return cause === '' || !events.slice(0, index).some(repeats)
+  })
+
 export const RecentEvents = ({ events }: { events: Events | undefined }) => (
   <Card title="Events">
     {events === undefined && <Loading what="events" />}
-    {events && (events.length === 0 ? <NoEvents /> : <Timeline events={events} first={8} />)}
+    {events && (events.length === 0 ? <NoEvents /> : <Timeline events={withoutRepeatedCauses(events)} first={8} />)}
   </Card>
 )

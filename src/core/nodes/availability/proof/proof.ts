@@ -233,7 +233,7 @@ export function proofProblem(facts: RunFacts, isDrained = false): Problem | unde
   if (failing !== undefined || !hasTrials(facts)) return failing
   if (hasPodsWaitingForBatch(facts)) return soakBesideWaitingPods(facts, isDrained)
   if (!lacksProof(facts)) return isDrained ? openTrialProblem(facts) : undefined
-  const pod = unreadyOnTargets(facts).unready[0] ?? readyOnTargets(facts)[0]
+  const [pod = readyOnTargets(facts)[0]] = unreadyOnTargets(facts).unready
   if (pod === undefined) return unplacedProblem(facts, isDrained ? disturbedWorkloads(facts) : triedWorkloads(facts))
   const message = `${podName(pod)} has yet to show that the ${facts.profile.words.target} ${nodeNameOf(pod)} runs pods`
   return soakProblem(facts) ?? { reason: NodeReason.PodsNotReady, message }
