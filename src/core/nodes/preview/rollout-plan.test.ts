@@ -376,9 +376,9 @@ describe('the preview matches the run', { timeout: 120_000 }, () => {
       const { plan: told, run } = of(seed)
       if (run.world.operations[0]?.status?.phase !== 'Succeeded') continue
       const { lastError = '' } = run.world.cluster.status ?? {}
-      for (const { node, message } of told.leftOut)
+      for (const [message, same] of Map.groupBy(told.leftOut, (one) => one.message))
         expect({ seed, lastError }).toMatchObject({
-          lastError: expect.stringContaining(`${node}: ${message}`),
+          lastError: expect.stringContaining(`${same.map(({ node }) => node).join(', ')}: ${message}`),
         })
     }
   })
