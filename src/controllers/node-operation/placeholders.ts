@@ -24,7 +24,6 @@ import { createIfMissing } from '../../kube/get-if-present.ts'
 import { createJob, deleteJob } from '../../kube/jobs.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { isRefusal } from '../cluster/write-node.ts'
-import type { OperationSubject } from './observe.ts'
 
 type Write = Extract<NodeAction, { kind: 'WritePlaceholder' }>
 
@@ -46,7 +45,7 @@ export class Placeholders {
     this.#clock = clock
   }
 
-  async observe({ cluster, operation }: OperationSubject, session: ClusterSession | undefined): Promise<RoomFacts> {
+  async observe({ cluster, operation }: Pick<NodesObserved, 'cluster' | 'operation'>, session: ClusterSession | undefined): Promise<RoomFacts> {
     const { makeRoom } = cluster.spec.drain
     if (!session || !makeRoom || lockOf(cluster)?.uid !== operation.metadata.uid) return {}
     if (this.#refusal && this.#clock.monotonic() >= this.#refusal.at + RETRY_MS) this.#refusal = undefined

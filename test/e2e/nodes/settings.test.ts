@@ -173,12 +173,15 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
         { name: 'control-2' },
         { type: 'merge', body: { metadata: { annotations: { 'sim.kobe.kunobi.ninja/power': value } } } },
       )
+    // The rollout must still have a node to go when the cluster notices the loss.
+    await world.script({ [CLOUD_ANNOTATIONS.startTime]: '8s' })
     await power('off')
     const message = await world.until('it says that it waits', async () => {
       const { status } = await world.operation('paused')
       return status?.message?.includes('control-2') && status.message
     })
     say(message)
+    await world.script({ [CLOUD_ANNOTATIONS.startTime]: '1s' })
     await power('on')
     expect((await world.ended('paused', 120_000)).status?.phase).toBe('Succeeded')
   })

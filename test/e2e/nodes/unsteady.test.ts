@@ -59,10 +59,11 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
 
     world.write('ran', '')
     world.script('worker-1', 'hold')
-    const late = tonight('8s')
+    const late = tonight('40s')
+    await late.says('Context prod')
     const startedAt = Date.now()
     await late.runsFor('worker-1')
-    await late.reaches('the time has passed', () => Date.now() > startedAt + 12_000)
+    await late.reaches('the time has passed', () => Date.now() > startedAt + 41_000)
     world.release('worker-1')
     await expectEnd(late, 5, 'with 3 nodes to go', 'repeat your command line;')
 
