@@ -68,7 +68,7 @@ var UserError = class extends Error {
 	}
 };
 EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
-EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
+EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.stalled, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
 EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
 // src/cli/terminal/standard-streams.ts
 const READER_LEFT = [
@@ -107,34 +107,31 @@ async function delivered(stream) {
 	await new Promise((resolve) => setImmediate(resolve));
 }
 // src/client/errors.ts
-var KobeError, ignoreError, isNotFound;
-var init_errors = __esmMin((() => {
-	KobeError = class extends Error {
-		name = "KobeError";
-		code;
-		why;
-		fix;
-		status;
-		reason;
-		retryAfterSeconds;
-		fromGateway;
-		constructor(code, message, details = {}) {
-			super(message, details.cause === void 0 ? void 0 : { cause: details.cause });
-			this.code = code;
-			this.fromGateway = details.fromGateway ?? false;
-			this.why = details.why;
-			this.fix = details.fix;
-			this.status = details.status;
-			this.reason = details.reason;
-			this.retryAfterSeconds = details.retryAfterSeconds;
-		}
-	};
-	ignoreError = (matches = () => true) => (error) => {
-		if (error instanceof KobeError && matches(error)) return void 0;
-		throw error;
-	};
-	isNotFound = ({ status }) => status === 404;
-}));
+var KobeError = class extends Error {
+	name = "KobeError";
+	code;
+	why;
+	fix;
+	status;
+	reason;
+	retryAfterSeconds;
+	fromGateway;
+	constructor(code, message, details = {}) {
+		super(message, details.cause === void 0 ? void 0 : { cause: details.cause });
+		this.code = code;
+		this.fromGateway = details.fromGateway ?? false;
+		this.why = details.why;
+		this.fix = details.fix;
+		this.status = details.status;
+		this.reason = details.reason;
+		this.retryAfterSeconds = details.retryAfterSeconds;
+	}
+};
+const ignoreError = (matches = () => true) => (error) => {
+	if (error instanceof KobeError && matches(error)) return void 0;
+	throw error;
+};
+const isNotFound = ({ status }) => status === 404;
 // src/config.ts
 function readEnvironment(env) {
 	const home = env["HOME"] || env["USERPROFILE"] || systemHome();
@@ -193,14 +190,11 @@ var init_config = __esmMin((() => {
 	isSet = (value) => (value ?? "") !== "";
 }));
 // src/base/is-record.ts
+init_config();
 function isRecord(value) {
 	return typeof value === "object" && value !== null && !Array.isArray(value);
 }
-var init_is_record = __esmMin((() => {}));
 // src/base/parse-json.ts
-init_errors();
-init_config();
-init_is_record();
 function parseJson(text) {
 	try {
 		return JSON.parse(text);
@@ -213,13 +207,19 @@ function codeOf(error) {
 	if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0]);
 	return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
 }
-var init_error_code = __esmMin((() => {}));
 // src/client/make-folder.ts
 function makeFolder(path) {
 	const missing = [];
 	for (let at = resolve(path); !isFolder(at); at = dirname(at)) missing.unshift(at);
 	for (const folder of missing) makeOne(folder);
 }
+const isFolder = (path) => path === dirname(path) || statOf(path)?.isDirectory() === true;
+const INACCESSIBLE = new Set([
+	"EACCES",
+	"ENOTDIR",
+	"ELOOP",
+	"ENAMETOOLONG"
+]);
 function statOf(path) {
 	try {
 		return statSync(path, { throwIfNoEntry: false });
@@ -235,18 +235,8 @@ function makeOne(folder) {
 		if (codeOf(error) !== "EEXIST" || statOf(folder)?.isDirectory() !== true) throw error;
 	}
 }
-var isFolder, INACCESSIBLE;
-var init_make_folder = __esmMin((() => {
-	init_error_code();
-	isFolder = (path) => path === dirname(path) || statOf(path)?.isDirectory() === true;
-	INACCESSIBLE = new Set([
-		"EACCES",
-		"ENOTDIR",
-		"ELOOP",
-		"ENAMETOOLONG"
-	]);
-}));
 // src/client/save-file.ts
+const WRITE_FIX = "choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME";
 function writing(what, action) {
 	try {
 		return action();
@@ -288,22 +278,12 @@ function replaceFile(path, content, like) {
 		fs.rmSync(temporary, { force: true });
 	}
 }
-var WRITE_FIX;
-var init_save_file = __esmMin((() => {
-	init_error_code();
-	init_make_folder();
-	WRITE_FIX = "choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME";
-}));
 // src/base/error-message.ts
 function errorMessage(error) {
 	return error instanceof Error ? error.message : String(error);
 }
-var init_error_message = __esmMin((() => {}));
 // src/base/unbracketed.ts
-var unbracketed;
-var init_unbracketed = __esmMin((() => {
-	unbracketed = (hostname) => hostname.replace(/^\[|\]$/g, "");
-}));
+const unbracketed = (hostname) => hostname.replace(/^\[|\]$/g, "");
 // src/net/in-range.ts
 function inRange(address, range) {
 	const [family, maxBits] = isIP(address) === 4 ? ["ipv4", 32] : ["ipv6", 128];
@@ -313,12 +293,8 @@ function inRange(address, range) {
 	list.addSubnet(network, Number(bits), family);
 	return list.check(address, family);
 }
-var init_in_range = __esmMin((() => {}));
 // src/net/node-http.ts
-var nodeHttp;
-var init_node_http = __esmMin((() => {
-	nodeHttp = process.getBuiltinModule("node:http");
-}));
+const nodeHttp = process.getBuiltinModule("node:http");
 // src/base/once.ts
 function once$1(make) {
 	let made;
@@ -346,17 +322,28 @@ var init_system_ca = __esmMin((() => {
 	});
 }));
 // src/net/proxy.ts
-function proxyFor(url, env, schemes = ["http", "https"]) {
+var ProxyError = class extends Error {
+	name = "ProxyError";
+};
+const LOOPBACK = [
+	"localhost",
+	"127.0.0.0/8",
+	"::1"
+];
+const isLoopback = (url) => LOOPBACK.some((entry) => matches(entry, url));
+function proxyFor(url, env) {
 	const read = (name) => env[name] || env[name.toLowerCase()];
 	const variable = url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY";
 	const value = read(variable);
 	if (!value) return void 0;
 	const exceptions = read("NO_PROXY")?.match(/[^\s,]+/g) ?? [];
 	if (isLoopback(url) || exceptions.some((entry) => matches(entry.toLowerCase(), url))) return void 0;
-	const proxy = URL.parse(value.includes("://") ? value : `http://${value}`);
-	if (proxy !== null && schemes.includes(proxy.protocol.slice(0, -1))) return proxy;
-	throw new ProxyError(`${variable} is not an ${schemes.map((scheme) => `${scheme}://`).join(" or ")} URL`);
+	const text = value.includes("://") ? value : `http://${value}`;
+	if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text);
+	throw new ProxyError(`${variable} is not an http:// or https:// URL`);
 }
+const hostOf = (url) => unbracketed(url.hostname);
+const portOf = (url) => url.port || (url.protocol === "https:" ? "443" : "80");
 function matches(entry, url) {
 	if (entry === "*") return true;
 	const [, name = entry, port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
@@ -370,6 +357,7 @@ function proxyHeaders({ username, password }) {
 	if (username === "") return {};
 	return { "proxy-authorization": `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString("base64")}` };
 }
+const TUNNEL_TIMEOUT_MS = 3e4;
 async function openTunnel(proxy, url, signal) {
 	const secure = proxy.protocol === "https:";
 	const send = secure ? (await import("node:https")).request : nodeHttp.request;
@@ -400,25 +388,19 @@ async function openTunnel(proxy, url, signal) {
 		request.end();
 	});
 }
-var ProxyError, LOOPBACK, isLoopback, hostOf, portOf, TUNNEL_TIMEOUT_MS;
-var init_proxy = __esmMin((() => {
-	init_unbracketed();
-	init_in_range();
-	init_node_http();
-	ProxyError = class extends Error {
-		name = "ProxyError";
-	};
-	LOOPBACK = [
-		"localhost",
-		"127.0.0.0/8",
-		"::1"
-	];
-	isLoopback = (url) => LOOPBACK.some((entry) => matches(entry, url));
-	hostOf = (url) => unbracketed(url.hostname);
-	portOf = (url) => url.port || (url.protocol === "https:" ? "443" : "80");
-	TUNNEL_TIMEOUT_MS = 3e4;
-}));
 // src/client/open-request.ts
+init_once();
+init_config();
+const systemTrust = once$1(async () => {
+	const { systemCertificates } = await Promise.resolve().then(() => (init_system_ca(), system_ca_exports));
+	return {
+		secureContext: (await import("node:tls")).createSecureContext({ ca: systemCertificates() }),
+		agent: new (await (import("node:https"))).Agent({
+			keepAlive: true,
+			timeout: 5e3
+		})
+	};
+});
 async function openRequest(url, options, ca) {
 	if (url.protocol === "http:") return await openPlain(url, options, proxyFor(url, processEnv()));
 	const { request } = await import("node:https");
@@ -468,24 +450,12 @@ async function openPlain(url, options, proxy) {
 		headers
 	});
 }
-var systemTrust;
-var init_open_request = __esmMin((() => {
-	init_once();
-	init_config();
-	init_node_http();
-	init_proxy();
-	systemTrust = once$1(async () => {
-		const { systemCertificates } = await Promise.resolve().then(() => (init_system_ca(), system_ca_exports));
-		return {
-			secureContext: (await import("node:tls")).createSecureContext({ ca: systemCertificates() }),
-			agent: new (await (import("node:https"))).Agent({
-				keepAlive: true,
-				timeout: 5e3
-			})
-		};
-	});
-}));
 // src/client/transport.ts
+const ANSWER_TIMEOUT_MS = 9e4;
+const CONNECT_TIMEOUT_MS = 1e4;
+const MAX_ANSWER_BYTES = 67108864;
+const exchange = (target, request) => transfer(target, request, (incoming) => readAnswer(incoming, request.maxResponseBytes));
+const exchangeStream = (target, request, onText) => transfer(target, request, (incoming) => readPieces(incoming, onText));
 async function transfer(target, request, read) {
 	const { method, path } = request;
 	const body = request.body === void 0 || Buffer.isBuffer(request.body) ? request.body : Buffer.from(JSON.stringify(request.body));
@@ -570,6 +540,10 @@ async function readPieces(incoming, onText) {
 		body: void 0
 	};
 }
+const headOf = ({ statusCode = 0, headers }) => ({
+	status: statusCode,
+	headers
+});
 function headersOf(target, payload) {
 	return {
 		accept: "application/json",
@@ -595,6 +569,25 @@ function unreachable(target, error) {
 		cause: error
 	});
 }
+const PASS_THE_CA = "pass the CA of the server with --ca or KOBE_CA; a self-issued one is tls/ca.crt in its state directory";
+const CHECK_SCHEME = "wrong protocol for this port: check http:// or https:// in the endpoint";
+const RENEW = "renew the certificate of the server, or of the CA given with --ca";
+const CHECK_NETWORK = "check the network path to the endpoint, and that the operator runs";
+const FIX_BY_CODE = {
+	DEPTH_ZERO_SELF_SIGNED_CERT: PASS_THE_CA,
+	SELF_SIGNED_CERT_IN_CHAIN: PASS_THE_CA,
+	UNABLE_TO_VERIFY_LEAF_SIGNATURE: PASS_THE_CA,
+	UNABLE_TO_GET_ISSUER_CERT: PASS_THE_CA,
+	UNABLE_TO_GET_ISSUER_CERT_LOCALLY: PASS_THE_CA,
+	CERT_SIGNATURE_FAILURE: PASS_THE_CA,
+	CERT_HAS_EXPIRED: RENEW,
+	CERT_NOT_YET_VALID: "compare the clocks of this machine and of the server",
+	ERR_TLS_CERT_ALTNAME_INVALID: "use a host name that the certificate covers, or start the server with this --public-url",
+	EPROTO: CHECK_SCHEME,
+	HPE_INVALID_CONSTANT: CHECK_SCHEME,
+	ENOTFOUND: "check the host name in the endpoint"
+};
+const isMisconfigured = ({ cause }) => codeOf(cause) in FIX_BY_CODE;
 function wasSent(error) {
 	const { cause } = error;
 	return !(cause instanceof ProxyError || isRecord(cause) && cause["connected"] === false || isMisconfigured(error) || ["ECONNREFUSED", "EAI_AGAIN"].includes(codeOf(cause)));
@@ -612,45 +605,7 @@ function textOf(error, code) {
 	const text = errorMessage(error);
 	return text === "" ? code : text;
 }
-var ANSWER_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_ANSWER_BYTES, exchange, exchangeStream, headOf, PASS_THE_CA, CHECK_SCHEME, RENEW, CHECK_NETWORK, FIX_BY_CODE, isMisconfigured;
-var init_transport = __esmMin((() => {
-	init_error_code();
-	init_error_message();
-	init_proxy();
-	init_errors();
-	init_open_request();
-	ANSWER_TIMEOUT_MS = 9e4;
-	CONNECT_TIMEOUT_MS = 1e4;
-	MAX_ANSWER_BYTES = 67108864;
-	exchange = (target, request) => transfer(target, request, (incoming) => readAnswer(incoming, request.maxResponseBytes));
-	exchangeStream = (target, request, onText) => transfer(target, request, (incoming) => readPieces(incoming, onText));
-	headOf = ({ statusCode = 0, headers }) => ({
-		status: statusCode,
-		headers
-	});
-	PASS_THE_CA = "pass the CA of the server with --ca or KOBE_CA; a self-issued one is tls/ca.crt in its state directory";
-	CHECK_SCHEME = "wrong protocol for this port: check http:// or https:// in the endpoint";
-	RENEW = "renew the certificate of the server, or of the CA given with --ca";
-	CHECK_NETWORK = "check the network path to the endpoint, and that the operator runs";
-	FIX_BY_CODE = {
-		DEPTH_ZERO_SELF_SIGNED_CERT: PASS_THE_CA,
-		SELF_SIGNED_CERT_IN_CHAIN: PASS_THE_CA,
-		UNABLE_TO_VERIFY_LEAF_SIGNATURE: PASS_THE_CA,
-		UNABLE_TO_GET_ISSUER_CERT: PASS_THE_CA,
-		UNABLE_TO_GET_ISSUER_CERT_LOCALLY: PASS_THE_CA,
-		CERT_SIGNATURE_FAILURE: PASS_THE_CA,
-		CERT_HAS_EXPIRED: RENEW,
-		CERT_NOT_YET_VALID: "compare the clocks of this machine and of the server",
-		ERR_TLS_CERT_ALTNAME_INVALID: "use a host name that the certificate covers, or start the server with this --public-url",
-		EPROTO: CHECK_SCHEME,
-		HPE_INVALID_CONSTANT: CHECK_SCHEME,
-		ENOTFOUND: "check the host name in the endpoint"
-	};
-	isMisconfigured = ({ cause }) => codeOf(cause) in FIX_BY_CODE;
-}));
 // src/cli/terminal/printable.ts
-init_save_file();
-init_transport();
 const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu;
 const printable = (text) => text.replace(CONTROLS, " ");
 // action/runner.ts
@@ -662,8 +617,6 @@ const explain = ({ message, why, fix }) => [
 const logLine = (text) => `kobe: ${printable(text).replaceAll("##[", "## [")}`;
 const isOn = (runner, name) => (runner.input(name)?.toLowerCase() ?? "false") !== "false";
 // action/github.ts
-init_is_record();
-init_errors();
 const TOKEN_REUSE_MS = 12e4;
 function command$1(name, value) {
 	const escaped = value.replace(/[%\r\n]/g, encodeURIComponent);
@@ -765,8 +718,6 @@ function shellQuoted(word) {
 	return /^[\w./@:+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 // action/gitlab.ts
-init_errors();
-init_save_file();
 function gitlabRunner(env) {
 	return {
 		input: (name) => env[`KOBE_${name.toUpperCase().replaceAll("-", "_")}`]?.trim() || void 0,
@@ -824,12 +775,7 @@ function omitUndefined(fields) {
 	}
 	return defined;
 }
-var init_omit_undefined = __esmMin((() => {}));
 // src/client/probe-cluster.ts
-init_is_record();
-init_omit_undefined();
-init_errors();
-init_transport();
 const PROBE_TIMEOUT_MS = 5e3;
 const ENDED_STATUSES = [
 	401,
@@ -873,21 +819,48 @@ function probeOf({ status, body }) {
 	};
 }
 // src/base/backoff.ts
+const DEFAULT_BACKOFF = {
+	baseMs: 5e3,
+	multiplier: 2,
+	maxMs: 12e4
+};
 function backoffMs(failures, options = DEFAULT_BACKOFF) {
 	const { baseMs, multiplier = 2, maxMs, random } = options;
 	if (failures <= 0 || baseMs === 0) return 0;
 	const full = Math.min(baseMs * multiplier ** (failures - 1), maxMs);
 	return random === void 0 ? full : full * (.5 + random() / 2);
 }
-var DEFAULT_BACKOFF;
-var init_backoff = __esmMin((() => {
-	DEFAULT_BACKOFF = {
-		baseMs: 5e3,
-		multiplier: 2,
-		maxMs: 12e4
-	};
-}));
 // src/client/retry.ts
+const systemClock = {
+	now: () => performance.now(),
+	pause: (ms, options) => setTimeout$1(ms, void 0, options)
+};
+const DEFAULT_PATIENCE_MS = 3e4;
+const OUTAGE_PATIENCE_MS = 75e3;
+const ATTEMPT_TIMEOUT_MS = 15e3;
+const BRIEF_RETRIES = 4;
+const BACKOFF = {
+	baseMs: 125,
+	maxMs: 2e3
+};
+const BUSY_REASONS = [
+	"admission_busy",
+	"conflict_retryable",
+	"rate_limited",
+	"server_busy",
+	"starting"
+];
+const FINAL_REASONS = [
+	"capacity_blocked",
+	"cluster_unreachable",
+	"operation_not_started",
+	"pool_deleting",
+	"pool_exhausted",
+	"quota_exhausted",
+	"receipts_unacknowledged",
+	"too_many_clusters"
+];
+const isBusy = ({ reason = "" }) => BUSY_REASONS.includes(reason);
 function isTransient(error) {
 	if (!(error instanceof KobeError)) return false;
 	const { code, status = 0, reason = "" } = error;
@@ -896,6 +869,8 @@ function isTransient(error) {
 function isKnownToPass(error) {
 	return ["ETIMEDOUT", "EHOSTUNREACH"].includes(codeOf(error.cause)) || error.fromGateway || isBusy(error) || error.retryAfterSeconds !== void 0;
 }
+const retryPauseMs = (failures, shortestMs = 0) => Math.max(backoffMs(failures, BACKOFF), shortestMs) * (1 + Math.random() / 2);
+const hadNoEffect = (error) => isBusy(error) || !wasSent(error);
 async function withRetry(send, options) {
 	const nextPauseMs = createSchedule(options.clock, options);
 	for (;;) try {
@@ -927,47 +902,7 @@ function countDown(timeoutMs, clock = systemClock) {
 	const startedAt = clock.now();
 	return () => timeoutMs === void 0 ? void 0 : Math.max(0, startedAt + timeoutMs - clock.now());
 }
-var systemClock, DEFAULT_PATIENCE_MS, OUTAGE_PATIENCE_MS, ATTEMPT_TIMEOUT_MS, BRIEF_RETRIES, BACKOFF, BUSY_REASONS, FINAL_REASONS, isBusy, retryPauseMs, hadNoEffect;
-var init_retry = __esmMin((() => {
-	init_backoff();
-	init_error_code();
-	init_errors();
-	init_transport();
-	systemClock = {
-		now: () => performance.now(),
-		pause: (ms, options) => setTimeout$1(ms, void 0, options)
-	};
-	DEFAULT_PATIENCE_MS = 3e4;
-	OUTAGE_PATIENCE_MS = 75e3;
-	ATTEMPT_TIMEOUT_MS = 15e3;
-	BRIEF_RETRIES = 4;
-	BACKOFF = {
-		baseMs: 125,
-		maxMs: 2e3
-	};
-	BUSY_REASONS = [
-		"admission_busy",
-		"conflict_retryable",
-		"rate_limited",
-		"server_busy",
-		"starting"
-	];
-	FINAL_REASONS = [
-		"capacity_blocked",
-		"cluster_unreachable",
-		"operation_not_started",
-		"pool_deleting",
-		"pool_exhausted",
-		"quota_exhausted",
-		"receipts_unacknowledged",
-		"too_many_clusters"
-	];
-	isBusy = ({ reason = "" }) => BUSY_REASONS.includes(reason);
-	retryPauseMs = (failures, shortestMs = 0) => Math.max(backoffMs(failures, BACKOFF), shortestMs) * (1 + Math.random() / 2);
-	hadNoEffect = (error) => isBusy(error) || !wasSent(error);
-}));
 // src/base/short-duration.ts
-init_retry();
 function shortDuration(ms) {
 	const seconds = Math.max(0, Math.round(ms / 1e3));
 	if (seconds < 60) return `${seconds}s`;
@@ -976,8 +911,6 @@ function shortDuration(ms) {
 	return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.floor(minutes / 60)}h ${minutes % 60}m`;
 }
 // src/client/poll.ts
-init_errors();
-init_transport();
 async function poll({ clock = systemClock }, wait) {
 	const { signal, timeoutMs = Number.POSITIVE_INFINITY } = wait;
 	const deadline = clock.now() + timeoutMs;
@@ -1017,8 +950,6 @@ async function poll({ clock = systemClock }, wait) {
 	}
 }
 // src/client/wait-for-lease.ts
-init_errors();
-init_retry();
 const ENDED_PHASES = new Set([
 	"Released",
 	"Expired",
@@ -1028,7 +959,7 @@ const ENDED_PHASES = new Set([
 const STALL_CHECK_INTERVAL_MS = 1e4;
 async function waitForLease(api, id, options = {}) {
 	const { signal, timeoutMs, onWaiting } = options;
-	const failIfStalled = createStallCheck(api, signal);
+	const failIfStalled = createStallCheck(api, options);
 	let hasSeenFailure = false;
 	return await poll(api, {
 		signal,
@@ -1075,9 +1006,10 @@ const ADVICE_BY_REASON = {
 };
 const adviceAfterTimeout = ({ reason = "" }) => ADVICE_BY_REASON[reason] ?? "allow a longer wait, or enlarge the pool";
 const templateWarning = ({ id, outdated, warning }) => warning ?? (outdated && `the cluster of ${id} is outdated: ${outdated}`);
-function createStallCheck(api, signal) {
+function createStallCheck(api, { signal, timeoutMs }) {
 	let lastReason;
 	let dueAt = 0;
+	let first;
 	return async (lease, leftMs) => {
 		if (lease.phase !== "Pending" || lease.reason === lastReason && performance.now() < dueAt) return;
 		lastReason = lease.reason;
@@ -1089,21 +1021,43 @@ function createStallCheck(api, signal) {
 			maxRetries: 0
 		};
 		const pool = await api.call("getPool", { params: { name: lease.profile } }, limits).catch(ignoreError());
-		if (pool?.stalled !== void 0 && stallBlocksLease(pool, lease)) throw stalledPoolError(pool, pool.stalled);
-		if (pool?.failing !== void 0 && lease.reason === "Backoff") throw stalledPoolError(pool, {
-			reason: "CreateFailed",
-			message: pool.failing
-		});
+		if (pool === void 0) return;
+		first ??= pool;
+		const stall = stallOf(lease, first, pool, Math.min(leftMs, timeoutMs ?? 0));
+		if (stall !== void 0) throw stalledPoolError(pool, stall);
 	};
+}
+function stallOf(lease, first, pool, patienceMs) {
+	if (stallBlocksLease(pool, lease)) return pool.stalled;
+	const message = lease.reason === "Backoff" ? lastingFailure(first, pool) : void 0;
+	return message === void 0 || mayAwaitAttempt(first, pool, patienceMs) ? void 0 : {
+		reason: "CreateFailed",
+		message
+	};
+}
+const lastingFailure = (first, pool) => pool.failing ?? (first.phase === "Failing" && pool.phase === "Failing" ? pool.backoff?.lastFailure : void 0);
+function mayAwaitAttempt(first, { backoff }, leftMs) {
+	if (leftMs === 0 || backoff === void 0 || backoff.failures > (first.backoff?.failures ?? 0)) return false;
+	return Date.parse(backoff.nextAttemptAt ?? "") < Date.now() + leftMs;
 }
 function stalledPoolError(pool, { reason, message }) {
 	const state = reason === "TemplateFailed" ? "has a template that does not work" : `is stalled: ${reason}`;
 	return new KobeError("stalled", `pool ${pool.name} ${state}`, {
 		why: message,
-		fix: adviceForStall(pool)
+		fix: adviceForStall({
+			...pool,
+			reason
+		})
 	});
 }
-function adviceForStall({ name, undoTo, pinned }) {
+const ADVICE_BY_STALL = {
+	FloorNeverSatisfied: "change the pool's upgradePolicy or maxClusters as described; the upgrade then goes on",
+	CrdOutdated: "apply deploy/crds of the operator's release",
+	RecyclingStuck: "fix what keeps those members from being removed, or raise maxClusters"
+};
+function adviceForStall({ name, undoTo, pinned, reason = "" }) {
+	const advice = ADVICE_BY_STALL[reason];
+	if (advice !== void 0) return advice;
 	return undoTo === void 0 ? `fix the pool and try again; \`kobe explain pool ${name}\` shows the details` : `run \`kobe pool undo ${name}${pinned ? ` --to ${undoTo}` : ""}\` to return to revision ${undoTo}, or correct the template`;
 }
 function stallBlocksLease({ stalled, ready }, { reason }) {
@@ -1133,8 +1087,6 @@ function ended(lease) {
 	});
 }
 // src/client/keep-alive.ts
-init_errors();
-init_retry();
 const BEATS_PER_TIMEOUT = 4;
 const MIN_PAUSE_MS = 500;
 const RETRY_MS = 1e3;
@@ -1454,7 +1406,6 @@ const sizeOf = (value) => Buffer.byteLength(JSON.stringify(value));
 // src/api/last-applied.ts
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 // src/diagnostics/redact.ts
-init_is_record();
 const LEFT_OUT = "(left out)";
 const PLAIN_CREDENTIAL = /(passw(or)?d|passphrase|authorization|cookie|(private|api|access|secret)[-_]?key)s?$/i;
 const LIKELY_CREDENTIAL = /(secret|token|credential|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i;
@@ -1725,7 +1676,6 @@ function someOf(names, most = 3) {
 	return more > 0 ? `${names.slice(0, most).join(", ")} and ${more} more` : names.join(", ");
 }
 // src/diagnostics/summary.ts
-init_is_record();
 const MAX_OBJECTS = 10;
 const MAX_WARNINGS = 5;
 const MAX_LINE_LENGTH = 240;
@@ -1832,11 +1782,6 @@ function describeWarning({ involvedObject, reason, message }) {
 	return texts(": ", "warning", texts(" ", about["kind"], nameOf(about)), reason, message);
 }
 // src/cli/leases/unpack-diagnostics.ts
-init_error_code();
-init_error_message();
-init_is_record();
-init_make_folder();
-init_save_file();
 function bundleFiles(bundle) {
 	const { resources, logs } = bundle;
 	return withoutClashes([
@@ -1923,10 +1868,6 @@ function writeNew(path, content) {
 const lstatOf = (path) => lstatSync(path, { throwIfNoEntry: false });
 const alreadyThere = (path) => new UserError(`${path} already exists`, { fix: "choose another --output-dir, or overwrite it with --force" });
 // src/cli/commands/with-lease/failure-report.ts
-init_error_code();
-init_error_message();
-init_errors();
-init_transport();
 async function reportFailure(lease, dir, say, { stop, told = [] } = {}) {
 	const logLines = dir === void 0 ? void 0 : LIMITS$1.logLines;
 	const start = new Date();
@@ -1993,16 +1934,12 @@ function guestOf(lease, signal) {
 // src/api/simulation-report.ts
 const SIMULATION_REPORT_PATH = "/simulation";
 const NO_CONTROLLER = "NoController";
-const FINAL_WAIT_MS = {
-	strict: 3e4,
-	otherwise: 3e3
-};
 // src/cli/commands/with-lease/simulation-report.ts
-init_is_record();
-init_errors();
-init_transport();
 const LIMITS = {
-	timeoutMs: 2 * FINAL_WAIT_MS.strict,
+	timeoutMs: 2 * {
+		strict: 3e4,
+		otherwise: 3e3
+	}.strict,
 	maxResponseBytes: 4 << 20
 };
 const MAX_LINES = 20;
@@ -2102,6 +2039,7 @@ function remedies(findings, told) {
 	return lines;
 }
 // src/base/text-encoding.ts
+const BOM = "﻿";
 function decodeText(bytes) {
 	const encoding = encodingOf(bytes);
 	const decoded = encoding === "utf16be" ? Buffer.from(bytes).swap16().toString("utf16le") : bytes.toString(encoding);
@@ -2117,21 +2055,15 @@ function encodingOf(bytes) {
 	if (/^(feff|00..)$/.test(start)) return "utf16be";
 	return Buffer.from(bytes.toString("utf8")).equals(bytes) ? "utf8" : "latin1";
 }
-var BOM;
-var init_text_encoding = __esmMin((() => {
-	BOM = "﻿";
-}));
 // src/base/size-limits.ts
-var MIB, MAX_FILE_BYTES, overTheLimit;
-var init_size_limits = __esmMin((() => {
-	MIB = 1 << 20;
-	MAX_FILE_BYTES = 16 * MIB;
-	overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
-}));
+const MIB = 1 << 20;
+const MAX_FILE_BYTES = 16 * MIB;
+const overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
 // src/client/user-file.ts
 function tooLarge(what, maxBytes, fix = "check that it is the right file") {
 	return new KobeError("config", `${what} is ${overTheLimit(maxBytes)}`, { fix });
 }
+const CHUNK_BYTES = 65536;
 function readAtMost(path, maxBytes) {
 	const descriptor = path === void 0 ? 0 : openSync(path, "r");
 	try {
@@ -2169,6 +2101,7 @@ function readUserFile(path, { flag, cwd = ".", maxBytes = MAX_FILE_BYTES } = {})
 	};
 	throw new KobeError("config", `there is nothing on stdin${flag === void 0 ? "" : ` for ${flag}`}`, { fix: "check that the command before the pipe succeeds and prints something" });
 }
+const lineAt = ({ text, linesBefore = 0 }, offset) => linesBefore + text.slice(0, offset).split("\n").length;
 function syntaxError({ name }, line, problem) {
 	return new KobeError("config", `${name} cannot be parsed`, {
 		why: `line ${line}: ${problem}`,
@@ -2188,14 +2121,6 @@ function parseCertificates(file) {
 		return pem;
 	}).join("");
 }
-var CHUNK_BYTES, lineAt;
-var init_user_file = __esmMin((() => {
-	init_size_limits();
-	init_text_encoding();
-	init_errors();
-	CHUNK_BYTES = 65536;
-	lineAt = ({ text, linesBefore = 0 }, offset) => linesBefore + text.slice(0, offset).split("\n").length;
-}));
 // src/cli/leases/dotenv.ts
 function leaseVariables(lease, kubeconfigPath) {
 	return {
@@ -2238,265 +2163,265 @@ function createLogProgress(stderr, now = () => performance.now()) {
 function createEventParser() {
 	throw new Error("this bundle reads no event streams");
 }
-var init_event_parser = __esmMin((() => {}));
 // src/client/generated/routes.ts
-var ROUTES;
-var init_routes = __esmMin((() => {
-	ROUTES = {
-		createLease: {
-			method: "POST",
-			path: "/v1/leases"
-		},
-		listLeases: {
-			method: "GET",
-			path: "/v1/leases"
-		},
-		getLease: {
-			method: "GET",
-			path: "/v1/leases/{id}"
-		},
-		extendLease: {
-			method: "PATCH",
-			path: "/v1/leases/{id}"
-		},
-		releaseLease: {
-			method: "DELETE",
-			path: "/v1/leases/{id}"
-		},
-		keepLease: {
-			method: "POST",
-			path: "/v1/leases/{id}/keep"
-		},
-		heartbeatLease: {
-			method: "POST",
-			path: "/v1/leases/{id}/heartbeat"
-		},
-		watchLease: {
-			method: "GET",
-			path: "/v1/leases/{id}/events"
-		},
-		getLeaseDiagnostics: {
-			method: "GET",
-			path: "/v1/leases/{id}/diagnostics"
-		},
-		downloadLeaseDiagnostics: {
-			method: "GET",
-			path: "/v1/leases/{id}/diagnostics/bundle"
-		},
-		planLease: {
-			method: "GET",
-			path: "/v1/leases/{id}/plan"
-		},
-		explainLease: {
-			method: "GET",
-			path: "/v1/leases/{id}/explain"
-		},
-		getReceipt: {
-			method: "GET",
-			path: "/v1/leases/{id}/receipt"
-		},
-		acknowledgeReceipt: {
-			method: "POST",
-			path: "/v1/leases/{id}/receipt/acknowledge"
-		},
-		listPools: {
-			method: "GET",
-			path: "/v1/pools"
-		},
-		getPool: {
-			method: "GET",
-			path: "/v1/pools/{name}"
-		},
-		explainPool: {
-			method: "GET",
-			path: "/v1/pools/{name}/explain"
-		},
-		getPoolUsage: {
-			method: "GET",
-			path: "/v1/pools/{name}/usage"
-		},
-		planPool: {
-			method: "GET",
-			path: "/v1/pools/{name}/plan"
-		},
-		listPoolLeases: {
-			method: "GET",
-			path: "/v1/pools/{name}/leases"
-		},
-		getPoolStatus: {
-			method: "GET",
-			path: "/v1/pools/{name}/status"
-		},
-		getPoolHistory: {
-			method: "GET",
-			path: "/v1/pools/{name}/history"
-		},
-		pausePool: {
-			method: "POST",
-			path: "/v1/pools/{name}/pause"
-		},
-		previewPoolPause: {
-			method: "GET",
-			path: "/v1/pools/{name}/pause/preview"
-		},
-		resumePool: {
-			method: "POST",
-			path: "/v1/pools/{name}/resume"
-		},
-		previewPoolResume: {
-			method: "GET",
-			path: "/v1/pools/{name}/resume/preview"
-		},
-		restartPool: {
-			method: "POST",
-			path: "/v1/pools/{name}/restart"
-		},
-		undoPool: {
-			method: "POST",
-			path: "/v1/pools/{name}/undo"
-		},
-		previewPoolUndo: {
-			method: "GET",
-			path: "/v1/pools/{name}/undo/preview"
-		},
-		diffPools: {
-			method: "POST",
-			path: "/v1/pool-diff"
-		},
-		listQuarantine: {
-			method: "GET",
-			path: "/v1/quarantine"
-		},
-		getQuarantine: {
-			method: "GET",
-			path: "/v1/quarantine/{name}"
-		},
-		retryQuarantine: {
-			method: "POST",
-			path: "/v1/quarantine/{name}/retry"
-		},
-		releaseQuarantine: {
-			method: "POST",
-			path: "/v1/quarantine/{name}/release"
-		},
-		listClusters: {
-			method: "GET",
-			path: "/v1/clusters"
-		},
-		createCluster: {
-			method: "POST",
-			path: "/v1/clusters"
-		},
-		getCluster: {
-			method: "GET",
-			path: "/v1/clusters/{name}"
-		},
-		deleteCluster: {
-			method: "DELETE",
-			path: "/v1/clusters/{name}"
-		},
-		planRollout: {
-			method: "GET",
-			path: "/v1/clusters/{name}/plan"
-		},
-		planRolloutOfSettings: {
-			method: "POST",
-			path: "/v1/clusters/{name}/plan"
-		},
-		setClusterSettings: {
-			method: "PATCH",
-			path: "/v1/clusters/{name}/settings"
-		},
-		setClusterKubeconfig: {
-			method: "PATCH",
-			path: "/v1/clusters/{name}/connection"
-		},
-		rotateCluster: {
-			method: "POST",
-			path: "/v1/clusters/{name}/rotate"
-		},
-		planRotation: {
-			method: "POST",
-			path: "/v1/clusters/{name}/rotate/plan"
-		},
-		freezeCluster: {
-			method: "POST",
-			path: "/v1/clusters/{name}/freeze"
-		},
-		unfreezeCluster: {
-			method: "DELETE",
-			path: "/v1/clusters/{name}/freeze"
-		},
-		listOperations: {
-			method: "GET",
-			path: "/v1/operations"
-		},
-		createOperation: {
-			method: "POST",
-			path: "/v1/operations"
-		},
-		getOperation: {
-			method: "GET",
-			path: "/v1/operations/{name}"
-		},
-		explainOperation: {
-			method: "GET",
-			path: "/v1/operations/{name}/explain"
-		},
-		getOperationReport: {
-			method: "GET",
-			path: "/v1/operations/{name}/report"
-		},
-		cancelOperation: {
-			method: "POST",
-			path: "/v1/operations/{name}/cancel"
-		},
-		watchOperation: {
-			method: "GET",
-			path: "/v1/operations/{name}/events"
-		},
-		getStatus: {
-			method: "GET",
-			path: "/v1/status"
-		},
-		getDoctor: {
-			method: "GET",
-			path: "/v1/doctor"
-		},
-		getAuthDiscovery: {
-			method: "GET",
-			path: "/.well-known/kunobi-auth"
-		},
-		getOidcAuthorization: {
-			method: "GET",
-			path: "/oidc/authorization"
-		},
-		redeemOidcGrant: {
-			method: "POST",
-			path: "/oidc/token"
-		},
-		revokeOidcToken: {
-			method: "POST",
-			path: "/oidc/revoke"
-		},
-		getOverview: {
-			method: "GET",
-			path: "/v1/overview"
-		},
-		watchOverview: {
-			method: "GET",
-			path: "/v1/overview/events"
-		},
-		createLoginLink: {
-			method: "POST",
-			path: "/v1/login/links"
-		},
-		redeemLoginLink: {
-			method: "POST",
-			path: "/v1/login/links/redeem"
-		}
-	};
-}));
+const ROUTES = {
+	createLease: {
+		method: "POST",
+		path: "/v1/leases"
+	},
+	listLeases: {
+		method: "GET",
+		path: "/v1/leases"
+	},
+	getLease: {
+		method: "GET",
+		path: "/v1/leases/{id}"
+	},
+	extendLease: {
+		method: "PATCH",
+		path: "/v1/leases/{id}"
+	},
+	releaseLease: {
+		method: "DELETE",
+		path: "/v1/leases/{id}"
+	},
+	keepLease: {
+		method: "POST",
+		path: "/v1/leases/{id}/keep"
+	},
+	releaseLeaseByKey: {
+		method: "DELETE",
+		path: "/v1/lease-requests/{key}"
+	},
+	heartbeatLease: {
+		method: "POST",
+		path: "/v1/leases/{id}/heartbeat"
+	},
+	watchLease: {
+		method: "GET",
+		path: "/v1/leases/{id}/events"
+	},
+	getLeaseDiagnostics: {
+		method: "GET",
+		path: "/v1/leases/{id}/diagnostics"
+	},
+	downloadLeaseDiagnostics: {
+		method: "GET",
+		path: "/v1/leases/{id}/diagnostics/bundle"
+	},
+	planLease: {
+		method: "GET",
+		path: "/v1/leases/{id}/plan"
+	},
+	explainLease: {
+		method: "GET",
+		path: "/v1/leases/{id}/explain"
+	},
+	getReceipt: {
+		method: "GET",
+		path: "/v1/leases/{id}/receipt"
+	},
+	acknowledgeReceipt: {
+		method: "POST",
+		path: "/v1/leases/{id}/receipt/acknowledge"
+	},
+	listPools: {
+		method: "GET",
+		path: "/v1/pools"
+	},
+	getPool: {
+		method: "GET",
+		path: "/v1/pools/{name}"
+	},
+	explainPool: {
+		method: "GET",
+		path: "/v1/pools/{name}/explain"
+	},
+	getPoolUsage: {
+		method: "GET",
+		path: "/v1/pools/{name}/usage"
+	},
+	planPool: {
+		method: "GET",
+		path: "/v1/pools/{name}/plan"
+	},
+	listPoolLeases: {
+		method: "GET",
+		path: "/v1/pools/{name}/leases"
+	},
+	getPoolStatus: {
+		method: "GET",
+		path: "/v1/pools/{name}/status"
+	},
+	getPoolHistory: {
+		method: "GET",
+		path: "/v1/pools/{name}/history"
+	},
+	pausePool: {
+		method: "POST",
+		path: "/v1/pools/{name}/pause"
+	},
+	previewPoolPause: {
+		method: "GET",
+		path: "/v1/pools/{name}/pause/preview"
+	},
+	resumePool: {
+		method: "POST",
+		path: "/v1/pools/{name}/resume"
+	},
+	previewPoolResume: {
+		method: "GET",
+		path: "/v1/pools/{name}/resume/preview"
+	},
+	restartPool: {
+		method: "POST",
+		path: "/v1/pools/{name}/restart"
+	},
+	undoPool: {
+		method: "POST",
+		path: "/v1/pools/{name}/undo"
+	},
+	previewPoolUndo: {
+		method: "GET",
+		path: "/v1/pools/{name}/undo/preview"
+	},
+	diffPools: {
+		method: "POST",
+		path: "/v1/pool-diff"
+	},
+	listQuarantine: {
+		method: "GET",
+		path: "/v1/quarantine"
+	},
+	getQuarantine: {
+		method: "GET",
+		path: "/v1/quarantine/{name}"
+	},
+	retryQuarantine: {
+		method: "POST",
+		path: "/v1/quarantine/{name}/retry"
+	},
+	releaseQuarantine: {
+		method: "POST",
+		path: "/v1/quarantine/{name}/release"
+	},
+	listClusters: {
+		method: "GET",
+		path: "/v1/clusters"
+	},
+	createCluster: {
+		method: "POST",
+		path: "/v1/clusters"
+	},
+	getCluster: {
+		method: "GET",
+		path: "/v1/clusters/{name}"
+	},
+	deleteCluster: {
+		method: "DELETE",
+		path: "/v1/clusters/{name}"
+	},
+	planRollout: {
+		method: "GET",
+		path: "/v1/clusters/{name}/plan"
+	},
+	planRolloutOfSettings: {
+		method: "POST",
+		path: "/v1/clusters/{name}/plan"
+	},
+	setClusterSettings: {
+		method: "PATCH",
+		path: "/v1/clusters/{name}/settings"
+	},
+	setClusterKubeconfig: {
+		method: "PATCH",
+		path: "/v1/clusters/{name}/connection"
+	},
+	rotateCluster: {
+		method: "POST",
+		path: "/v1/clusters/{name}/rotate"
+	},
+	planRotation: {
+		method: "POST",
+		path: "/v1/clusters/{name}/rotate/plan"
+	},
+	freezeCluster: {
+		method: "POST",
+		path: "/v1/clusters/{name}/freeze"
+	},
+	unfreezeCluster: {
+		method: "DELETE",
+		path: "/v1/clusters/{name}/freeze"
+	},
+	listOperations: {
+		method: "GET",
+		path: "/v1/operations"
+	},
+	createOperation: {
+		method: "POST",
+		path: "/v1/operations"
+	},
+	getOperation: {
+		method: "GET",
+		path: "/v1/operations/{name}"
+	},
+	explainOperation: {
+		method: "GET",
+		path: "/v1/operations/{name}/explain"
+	},
+	getOperationReport: {
+		method: "GET",
+		path: "/v1/operations/{name}/report"
+	},
+	cancelOperation: {
+		method: "POST",
+		path: "/v1/operations/{name}/cancel"
+	},
+	watchOperation: {
+		method: "GET",
+		path: "/v1/operations/{name}/events"
+	},
+	getStatus: {
+		method: "GET",
+		path: "/v1/status"
+	},
+	getDoctor: {
+		method: "GET",
+		path: "/v1/doctor"
+	},
+	getAuthDiscovery: {
+		method: "GET",
+		path: "/.well-known/kunobi-auth"
+	},
+	getOidcAuthorization: {
+		method: "GET",
+		path: "/oidc/authorization"
+	},
+	redeemOidcGrant: {
+		method: "POST",
+		path: "/oidc/token"
+	},
+	revokeOidcToken: {
+		method: "POST",
+		path: "/oidc/revoke"
+	},
+	getOverview: {
+		method: "GET",
+		path: "/v1/overview"
+	},
+	watchOverview: {
+		method: "GET",
+		path: "/v1/overview/events"
+	},
+	createLoginLink: {
+		method: "POST",
+		path: "/v1/login/links"
+	},
+	redeemLoginLink: {
+		method: "POST",
+		path: "/v1/login/links/redeem"
+	}
+};
 // src/client/operations.ts
 function requestOf(id, { params, query, body }) {
 	const { method, path } = ROUTES[id];
@@ -2511,10 +2436,11 @@ function pathOf(template, params = {}, query = {}) {
 	const given = Object.entries(query).filter((entry) => entry[1] !== void 0);
 	return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`;
 }
-var init_operations = __esmMin((() => {
-	init_routes();
-}));
 // src/client/api.ts
+const CREATE_OPTIONS = {
+	patienceMs: 12e4,
+	graceMs: 3e3
+};
 function createApi(target, defaults = {}) {
 	const { clock = systemClock } = defaults;
 	const send = async (options, mayRepeat, transfer) => {
@@ -2577,6 +2503,7 @@ function createApi(target, defaults = {}) {
 		}
 	};
 }
+const MIN_ATTEMPT_MS = 5e3;
 function attemptTimeoutMs(leftMs, timeoutMs = ANSWER_TIMEOUT_MS) {
 	return Math.min(timeoutMs, Math.max(MIN_ATTEMPT_MS, Math.ceil(leftMs / 1e3 + .1) * 1e3));
 }
@@ -2608,6 +2535,23 @@ function delayed(signal, ms) {
 	else signal.addEventListener("abort", abort, { once: true });
 	return late.signal;
 }
+const IDEMPOTENT = [
+	"planRolloutOfSettings",
+	"planRotation",
+	"diffPools",
+	"pausePool",
+	"resumePool",
+	"heartbeatLease",
+	"keepLease",
+	"releaseLease",
+	"releaseLeaseByKey",
+	"cancelOperation"
+];
+const TAKE_A_KEY = [
+	"createLease",
+	"createOperation",
+	"rotateCluster"
+];
 function isIdempotent(id, { method, body }) {
 	const hasKey = TAKE_A_KEY.includes(id) && isRecord(body) && Boolean(body["idempotencyKey"]);
 	return method === "GET" || IDEMPOTENT.includes(id) || hasKey;
@@ -2666,46 +2610,17 @@ function claimsOf(jwt) {
 		return {};
 	}
 }
-var CREATE_OPTIONS, MIN_ATTEMPT_MS, IDEMPOTENT, TAKE_A_KEY;
-var init_api = __esmMin((() => {
-	init_is_record();
-	init_omit_undefined();
-	init_errors();
-	init_event_parser();
-	init_operations();
-	init_retry();
-	init_transport();
-	CREATE_OPTIONS = {
-		patienceMs: 12e4,
-		graceMs: 3e3
-	};
-	MIN_ATTEMPT_MS = 5e3;
-	IDEMPOTENT = [
-		"planRolloutOfSettings",
-		"planRotation",
-		"diffPools",
-		"pausePool",
-		"resumePool",
-		"heartbeatLease",
-		"keepLease",
-		"releaseLease",
-		"cancelOperation"
-	];
-	TAKE_A_KEY = [
-		"createLease",
-		"createOperation",
-		"rotateCluster"
-	];
-}));
 // src/client/end-lease.ts
-init_api();
-init_errors();
-init_retry();
 const RELEASE_OPTIONS = {
 	expectServer: true,
 	maxRetries: 5,
 	patienceMs: 6e4,
 	timeoutMs: ATTEMPT_TIMEOUT_MS
+};
+const LATE_RELEASE_OPTIONS = {
+	...RELEASE_OPTIONS,
+	patienceMs: 3e3,
+	leftMs: 0
 };
 const keepLease = async (api, id, ttl, { job } = {}) => (await api.call("keepLease", {
 	params: { id },
@@ -2736,10 +2651,18 @@ async function releaseLease(api, id, signal, { reason, job } = {}) {
 		signal
 	}).then(() => true).catch(ignoreError(isNotFound)) ?? false;
 }
-// src/client/lease-cluster.ts
-init_omit_undefined();
-init_errors();
-init_retry();
+async function releaseQuietly(api, id) {
+	await releaseLease(api, id).catch(() => void 0);
+}
+// src/client/process-gone.ts
+function isProcessGone(pid) {
+	try {
+		return !process.kill(pid, 0);
+	} catch (error) {
+		return codeOf(error) === "ESRCH";
+	}
+}
+// src/client/request-lease.ts
 async function requestLease(api, options) {
 	const lease = await createWithinQuota(api, options);
 	if (options.from === void 0 || lease.from !== void 0) return lease;
@@ -2756,14 +2679,35 @@ async function createWithinQuota(api, options) {
 			waitTimeoutMs
 		});
 	} catch (error) {
-		if (!(error instanceof KobeError && error.reason === "quota_exhausted") || !options.waitForQuota || leftMs() === 0) throw error;
+		if (!(error instanceof KobeError && error.reason === "quota_exhausted") || !options.waitForQuota || leftMs() === 0) throw await explained(api, error, options);
 		const pauseMs = Math.min(retryPauseMs(1, QUOTA_POLL_MS), leftMs() ?? Number.POSITIVE_INFINITY);
 		options.onRetry?.(error, pauseMs);
 		await clock.pause(pauseMs, { signal: options.signal });
 	}
 }
+async function explained(api, error, { pool: name, signal }) {
+	if (!(error instanceof KobeError) || name === void 0) return error;
+	if (error.reason !== "pool_exhausted" && error.reason !== "capacity_blocked") return error;
+	const limits = {
+		signal,
+		leftMs: 0,
+		maxRetries: 0
+	};
+	const pool = await api.call("getPool", { params: { name } }, limits).catch(ignoreError());
+	if (pool?.backoff === void 0) return error;
+	const { failures, lastFailure = "no details", nextAttemptAt = "" } = pool.backoff;
+	const pauseMs = Date.parse(nextAttemptAt) - Date.now();
+	const next = pauseMs >= 1e3 ? `; the next attempt is in ${shortDuration(pauseMs)}` : "";
+	return new KobeError(error.code, `pool ${name} has no cluster, because its members fail to start`, {
+		...error,
+		why: `${plural(failures, "member has", "members in a row have")} failed, the last one ${lastFailure}${next}`,
+		fix: `${adviceForStall(pool)}; with a wait timeout that reaches past the next attempt, a job waits for it`,
+		cause: error
+	});
+}
 async function createLease(api, options) {
-	const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry } = options;
+	const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry, waitTimeoutMs } = options;
+	const key = `kobe-${randomUUID().replaceAll("-", "")}`;
 	const body = omitUndefined({
 		profile: pool,
 		from: options.from,
@@ -2774,13 +2718,14 @@ async function createLease(api, options) {
 		cleanup_mode: verified === true ? "VerifiedDestroy" : void 0,
 		diagnostics,
 		idle_timeout: options.idleTimeout,
-		idempotencyKey: `kobe-${randomUUID().replaceAll("-", "")}`
+		wait_seconds: waitTimeoutMs && Math.min(Math.floor(waitTimeoutMs / 1e3), Number.MAX_SAFE_INTEGER),
+		idempotencyKey: key
 	});
-	const patienceMs = options.waitTimeoutMs ?? CREATE_OPTIONS.patienceMs;
+	const patienceMs = waitTimeoutMs ?? CREATE_OPTIONS.patienceMs;
 	const limits = {
 		...CREATE_OPTIONS,
 		patienceMs,
-		leftMs: options.waitTimeoutMs,
+		leftMs: waitTimeoutMs,
 		timeoutMs: ATTEMPT_TIMEOUT_MS
 	};
 	let mayExist = false;
@@ -2795,38 +2740,30 @@ async function createLease(api, options) {
 			onUnknownOutcome
 		});
 	} catch (error) {
-		if (!mayExist) throw error;
-		const advice = adviceOnUnknownLease(options);
-		if (isTransient(error)) {
-			const fix = [advice, error.fix].filter(Boolean).join("; ");
-			throw new KobeError(error.code, error.message, {
-				...error,
-				fix,
-				cause: error.cause
-			});
-		}
-		if (signal?.aborted) options.onTrouble?.(new KobeError("unreachable", advice));
-		throw error;
+		throw mayExist ? await cancelRequest(api, key, error, options) : error;
 	}
+}
+async function cancelRequest(api, key, error, options) {
+	const limits = {
+		...LATE_RELEASE_OPTIONS,
+		maxRetries: 1
+	};
+	const advice = await api.call("releaseLeaseByKey", { params: { key } }, limits).then(() => true).catch(ignoreError()) ? "the request had created a lease, which was released again" : adviceOnUnknownLease(options);
+	if (isTransient(error)) {
+		const fix = [advice, error.fix].filter(Boolean).join("; ");
+		return new KobeError(error.code, error.message, {
+			...error,
+			fix,
+			cause: error.cause
+		});
+	}
+	if (options.signal?.aborted) options.onTrouble?.(new KobeError("unreachable", advice));
+	return error;
 }
 function adviceOnUnknownLease({ name, idleTimeout }) {
 	return `${name === void 0 ? "a lease" : `a lease named ${name}`} may have been created: look for it with \`kobe list\` and end it with \`kobe release <id>\`${idleTimeout === void 0 ? "" : ` (otherwise it ends after ${idleTimeout} without use)`}`;
 }
-async function releaseQuietly(api, id) {
-	await releaseLease(api, id).catch(() => void 0);
-}
-// src/client/process-gone.ts
-init_error_code();
-function isProcessGone(pid) {
-	try {
-		return !process.kill(pid, 0);
-	} catch (error) {
-		return codeOf(error) === "ESRCH";
-	}
-}
 // action/local-kobe.ts
-init_user_file();
-init_errors();
 init_config();
 const ROOT = join(import.meta.dirname, "..", "..");
 const KOBE = join(ROOT, "bin", "kobe.js");
@@ -2906,11 +2843,6 @@ async function stopLocalKobe(folder) {
 	]);
 }
 // action/steps.ts
-init_omit_undefined();
-init_api();
-init_errors();
-init_retry();
-init_save_file();
 init_config();
 const LOCAL = "this job";
 const REPORTED = "reported";
@@ -3212,7 +3144,6 @@ async function findLoss(runner, api, { bound, idleTimeoutMs }) {
 	}
 }
 // action/main.ts
-init_errors();
 init_config();
 guardStandardStreams();
 const [command, folder] = process.argv.slice(2);

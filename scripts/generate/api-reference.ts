@@ -44,7 +44,7 @@ export const apiReference: Generator = {
       withParts('docs/reference/errors.md', { reasons: errorTable() }),
       withParts('docs/reference/ci.md', { 'inputs and outputs': actionTables() }),
       withParts('docs/reference/libraries.md', {
-        leaseCluster: optionsTable({ 'client/lease-cluster': 'LeaseClusterOptions' }),
+        leaseCluster: optionsTable({ 'client/request-lease': 'LeaseClusterOptions' }),
         startControlPlane: optionsTable({
           'embedded-kubernetes/control-plane/options': 'ControlPlaneOptions',
           'embedded-kubernetes/standalone/index': 'ControlPlaneOptions',

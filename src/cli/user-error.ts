@@ -117,6 +117,7 @@ function messageOf({ reason = '', message }: KobeError): string {
 }
 
 const LIST_POOLS = '`kobe pools` lists the pools available to you'
+const EXPLAIN_POOL = '`kobe explain pool` shows why its members fail'
 
 interface ExitAdvice {
   readonly exitCode: ExitCode
@@ -126,6 +127,8 @@ interface ExitAdvice {
 const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
   pool_not_found: { exitCode: EXIT.notFound, fix: LIST_POOLS },
   invalid_profile: { exitCode: EXIT.usage, fix: LIST_POOLS },
+  pool_exhausted: { exitCode: EXIT.stalled, fix: EXPLAIN_POOL },
+  capacity_blocked: { exitCode: EXIT.stalled, fix: EXPLAIN_POOL },
   pool_paused: { exitCode: EXIT.stalled, fix: 'resume the pool, or leave out --fresh' },
   pool_command_refused: {
     exitCode: EXIT.refused,

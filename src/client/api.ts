@@ -169,6 +169,7 @@ const IDEMPOTENT: readonly OperationId[] = [
   'heartbeatLease',
   'keepLease',
   'releaseLease',
+  'releaseLeaseByKey',
   'cancelOperation',
 ]
 const TAKE_A_KEY: readonly OperationId[] = ['createLease', 'createOperation', 'rotateCluster']

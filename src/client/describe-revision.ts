@@ -21,7 +21,16 @@ export const remarksOn = ({ current, undone, stored }: Revision): string[] =>
     (remark) => typeof remark === 'string',
   )
 
-/** Returns the reason and message of the pool's `Stalled` condition, which the API splits over two fields. */
-export function stalledCause({ stalled, failedUpgrade }: Pick<Pool, 'stalled' | 'failedUpgrade'>): Pool['stalled'] {
-  return failedUpgrade === undefined ? stalled : { reason: 'UpgradeFailed', message: failedUpgrade }
+/** Returns the reason and message of the pool's `Stalled` condition, which the API splits over several fields. */
+export function stalledCause({
+  stalled,
+  failedUpgrade,
+  failedTemplate,
+}: Pick<Pool, 'stalled' | 'failedUpgrade' | 'failedTemplate'>): Pool['stalled'] {
+  if (failedUpgrade !== undefined) return { reason: 'UpgradeFailed', message: failedUpgrade }
+  return stalled ?? (failedTemplate === undefined ? undefined : { reason: 'TemplateFailed', message: failedTemplate })
 }
+
+/** Returns `Stalled`, `UpgradeFailed` or `TemplateFailed` for a pool whose phase alone would hide that state. */
+export const failureState = (pool: Pool): string | undefined =>
+  pool.stalled === undefined ? stalledCause(pool)?.reason : 'Stalled'

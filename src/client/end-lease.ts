@@ -4,7 +4,10 @@ import { ignoreError, isNotFound, KobeError } from './errors.ts'
 import { ATTEMPT_TIMEOUT_MS, countDown, systemClock } from './retry.ts'
 
 /** The retry limits for releasing or keeping a lease. They are tight, because a lease that is not released still expires. */
-export const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
+const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
+
+/** The limits for a release after the caller's timeout has passed or it was interrupted. */
+export const LATE_RELEASE_OPTIONS = { ...RELEASE_OPTIONS, patienceMs: 3_000, leftMs: 0 }
 
 export interface JobReport {
   /** The result of the work that the cluster was leased for. The pool's history counts the results for each revision. */
@@ -48,4 +51,9 @@ export async function releaseLease(
   const input = { params: { id }, query: { ...(reason !== undefined && { reason }), ...(job && { job }) } }
   const released = api.call('releaseLease', input, { ...RELEASE_OPTIONS, signal }).then(() => true)
   return (await released.catch(ignoreError(isNotFound))) ?? false
+}
+
+/** Releases a lease and ignores a failure, which would mask the caller's original error. The idle timeout ends the lease anyway. */
+export async function releaseQuietly(api: KobeApi, id: string): Promise<void> {
+  await releaseLease(api, id).catch(() => undefined)
 }

@@ -10,7 +10,8 @@ import {
 import { inTurn, json } from '../../test/support/harness/cli-bench.ts'
 import { createApi } from './api.ts'
 import { KobeError } from './errors.ts'
-import { type LeaseClusterOptions, leaseCluster, leaseWith } from './lease-cluster.ts'
+import { leaseCluster, leaseWith } from './lease-cluster.ts'
+import type { LeaseClusterOptions } from './request-lease.ts'
 
 const ID = 'lease-aabbccddeeff'
 const PENDING = { id: ID, phase: 'Pending', profile: 'ci', queue_position: 2, reason: 'AllLeased' }
@@ -187,7 +188,7 @@ describe('the request for a lease', () => {
     server.answer((request) => request.cut())
     const fix = expect.stringMatching(/^a lease may have been created.* ends after 2m without use/)
     expect(await failureOf(lease())).toMatchObject({ code: 'unreachable', fix })
-    expect(server.requests).toHaveLength(5)
+    expect(server.requests.map(({ method }) => method).join(' ')).toBe('POST POST POST POST POST DELETE DELETE')
   })
 
   test.each([502, 503, 504])(

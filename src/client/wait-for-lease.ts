@@ -27,7 +27,7 @@ const STALL_CHECK_INTERVAL_MS = 10_000
  */
 export async function waitForLease(api: KobeApi, id: string, options: WaitOptions = {}): Promise<UsableLease> {
   const { signal, timeoutMs, onWaiting } = options
-  const failIfStalled = createStallCheck(api, signal)
+  const failIfStalled = createStallCheck(api, options)
   let hasSeenFailure = false
   const usable = await poll<LeaseDetail>(api, {
     signal,
@@ -90,9 +90,10 @@ export const templateWarning = ({ id, outdated, warning }: TemplateState): strin
  * Returns a function that throws if the lease's pool is stalled or failing and so cannot serve the lease. It reads the
  * pool only when the lease's reason changes or every 10 s, so that a long queue does not double the request rate.
  */
-function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
+function createStallCheck(api: KobeApi, { signal, timeoutMs }: WaitOptions) {
   let lastReason: string | undefined
   let dueAt = 0
+  let first: PoolView | undefined
   return async (lease: LeaseDetail, leftMs: number): Promise<void> => {
     if (lease.phase !== 'Pending' || (lease.reason === lastReason && performance.now() < dueAt)) return
     lastReason = lease.reason
@@ -100,10 +101,33 @@ function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
     const limits = { signal, leftMs, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
     // Errors are ignored, because the next poll of the lease reports a missing pool, revoked access or an unreachable server.
     const pool = await api.call('getPool', { params: { name: lease.profile } }, limits).catch(ignoreError())
-    if (pool?.stalled !== undefined && stallBlocksLease(pool, lease)) throw stalledPoolError(pool, pool.stalled)
-    if (pool?.failing !== undefined && lease.reason === 'Backoff')
-      throw stalledPoolError(pool, { reason: 'CreateFailed', message: pool.failing })
+    if (pool === undefined) return
+    first ??= pool
+    const stall = stallOf(lease, first, pool, Math.min(leftMs, timeoutMs ?? 0))
+    if (stall !== undefined) throw stalledPoolError(pool, stall)
   }
+}
+
+/** Returns why the lease should wait no longer. `first` is the pool as it was when the wait began. */
+function stallOf(lease: LeaseDetail, first: PoolView, pool: PoolView, patienceMs: number): PoolView['stalled'] {
+  if (stallBlocksLease(pool, lease)) return pool.stalled
+  const message = lease.reason === 'Backoff' ? lastingFailure(first, pool) : undefined
+  return message === undefined || mayAwaitAttempt(first, pool, patienceMs)
+    ? undefined
+    : { reason: 'CreateFailed', message }
+}
+
+/**
+ * Returns why the pool keeps failing. Members that only time out count if the pool was already Failing when the wait
+ * began, because the server would have refused a caller that does not wait.
+ */
+const lastingFailure = (first: PoolView, pool: PoolView): string | undefined =>
+  pool.failing ?? (first.phase === 'Failing' && pool.phase === 'Failing' ? pool.backoff?.lastFailure : undefined)
+
+/** Reports whether no attempt of the pool has failed since the wait began, and the next one starts within `leftMs`. */
+function mayAwaitAttempt(first: PoolView, { backoff }: PoolView, leftMs: number): boolean {
+  if (leftMs === 0 || backoff === undefined || backoff.failures > (first.backoff?.failures ?? 0)) return false
+  return Date.parse(backoff.nextAttemptAt ?? '') < Date.now() + leftMs
 }
 
 export function stalledPoolError(
@@ -113,11 +137,25 @@ export function stalledPoolError(
   const state = reason === 'TemplateFailed' ? 'has a template that does not work' : `is stalled: ${reason}`
   return new KobeError('stalled', `pool ${pool.name} ${state}`, {
     why: message,
-    fix: adviceForStall(pool),
+    fix: adviceForStall({ ...pool, reason }),
   })
 }
 
-export function adviceForStall({ name, undoTo, pinned }: Pick<PoolView, 'name' | 'undoTo' | 'pinned'>): string {
+/** The advice for the stalls that are not the fault of the pool's template, and that an undo therefore does not end. */
+const ADVICE_BY_STALL: Readonly<Record<string, string>> = {
+  FloorNeverSatisfied: "change the pool's upgradePolicy or maxClusters as described; the upgrade then goes on",
+  CrdOutdated: "apply deploy/crds of the operator's release",
+  RecyclingStuck: 'fix what keeps those members from being removed, or raise maxClusters',
+}
+
+export function adviceForStall({
+  name,
+  undoTo,
+  pinned,
+  reason = '',
+}: Pick<PoolView, 'name' | 'undoTo' | 'pinned'> & { readonly reason?: string }): string {
+  const advice = ADVICE_BY_STALL[reason]
+  if (advice !== undefined) return advice
   return undoTo === undefined
     ? `fix the pool and try again; \`kobe explain pool ${name}\` shows the details`
     : `run \`kobe pool undo ${name}${pinned ? ` --to ${undoTo}` : ''}\` to return to revision ${undoTo}, or correct the template`

@@ -49,6 +49,7 @@ export function createNotePublisher(recorder: EventRecorder, log: Log): NotePubl
 const ONCE_PER_CHANGE: ReadonlySet<string> = new Set([
   Reason.SpecChanged,
   Reason.UpgradeFailed,
+  Reason.TemplateFailed,
   Reason.UndoneChangeReapplied,
 ])
 

@@ -25,7 +25,7 @@ import { ConditionsSchema } from './conditions.ts'
 import { LeaseBindingSchema } from './lease-binding.ts'
 import { INSTANCE_PHASES } from './phases.ts'
 import { HealthCheckSchema, ReadinessGatesSchema, SnapshotSchema } from './pool-policy.ts'
-import { SPEC_HASH } from './pool-revisions.ts'
+import { SPEC_HASH, UnstartedWorkloadSchema } from './pool-revisions.ts'
 import { SpecHashSourcesSchema } from './pool-status.ts'
 
 const TEARDOWN_SUBJECTS = [
@@ -157,16 +157,6 @@ const RestoreSchema = object('Set on a member that is restored from a snapshot.'
 const ForkSchema = object('The result of copying another cluster into this member, for a lease with `spec.from`.', {
   loadedAt: optional(timestamp('When the copy was loaded.')),
   failure: optional(text('Why the copy could not be loaded.', { maxLength: 4096 })),
-})
-
-const UnstartedWorkloadSchema = object('One workload without a ready pod.', {
-  workload: name('Kind, namespace and name of the workload, such as `Deployment shop/web`.'),
-  addon: optional(name('The addon that installed it.')),
-  pod: optional(name('A pod that is not ready.')),
-  reason: optional(
-    name('Why the pod is not ready, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.'),
-  ),
-  message: optional(text('Human-readable cause.')),
 })
 
 const WorkloadsSchema = object(

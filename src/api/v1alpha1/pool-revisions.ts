@@ -101,10 +101,29 @@ export const PauseSchema = object('Set by `kobe pool pause`.', {
   problem: optional(text('Why no member can be built from `pause.revision`. Leases then get the current revision.')),
 })
 
+export const UnstartedWorkloadSchema = object('One workload without a ready pod.', {
+  workload: name('Kind, namespace and name of the workload, such as `Deployment shop/web`.'),
+  addon: optional(name('The addon that installed it.')),
+  pod: optional(name('A pod that is not ready.')),
+  reason: optional(
+    name('Why the pod is not ready, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.'),
+  ),
+  message: optional(text('Human-readable cause.')),
+})
+
 export const TrialSchema = object(
   'Set while no member of the current template has become Ready with its addons started.',
   {
+    first: optional(
+      flag('Whether no template of the pool has worked yet. A pool from an earlier release of Kobe lacks this field.'),
+    ),
     unstartedSince: optional(timestamp("When Kobe first saw that the template's addons had not started.")),
+    workload: optional(
+      object(
+        'A workload of an addon that was seen to fail. It stays here when jobs take the members.',
+        UnstartedWorkloadSchema.properties,
+      ),
+    ),
     failure: optional(text('Why the template counts as failed.')),
     undoTo: optional(count('The revision that `kobe pool undo` would return to.')),
   },

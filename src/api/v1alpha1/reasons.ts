@@ -65,6 +65,10 @@ export const Reason = {
   Upgrading: 'Upgrading',
   /** The new template has not worked: three members in a row failed, or its addons did not start within `creatingTimeout`. */
   UpgradeFailed: 'UpgradeFailed',
+  /** The pool's first template has not worked: three members in a row failed, or its addons did not start within `creatingTimeout`. */
+  TemplateFailed: 'TemplateFailed',
+  /** No member of a new pool has been Ready with its addons started yet. */
+  TemplateUnproven: 'TemplateUnproven',
   /** The new template has not been tried, because the pool needs no new member or has no room for one. */
   UpgradeUntried: 'UpgradeUntried',
   /** After `kobe pool undo`, the pool builds members from an earlier template instead of its spec. Leases work, but the pool reports `Stalled` so that GitOps tools notice. */
@@ -165,6 +169,8 @@ export const Reason = {
   ClusterPaused: 'ClusterPaused',
   /** The Cluster API cluster has no kubeconfig, or has one that Kobe refuses. */
   KubeconfigUnusable: 'KubeconfigUnusable',
+  /** A leased cluster does not answer its health probes. Kobe keeps it, and the lease is ready again once it answers. */
+  NotAnswering: 'NotAnswering',
   /** A leased cluster is starting again. */
   Restarting: 'Restarting',
   /** The cluster's data is lost, for example because its volume was deleted. Any lease on the cluster ends. */

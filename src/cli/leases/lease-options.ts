@@ -3,7 +3,7 @@
 import { resolve } from 'node:path'
 import type { KobeApi } from '../../client/api.ts'
 import type { KobeError } from '../../client/errors.ts'
-import type { LeaseClusterOptions } from '../../client/lease-cluster.ts'
+import type { LeaseClusterOptions } from '../../client/request-lease.ts'
 import {
   type CommandContext,
   type CommandInput,

@@ -141,7 +141,9 @@ function failureOf(pool: ClusterPool): string | undefined {
   const { metadata, status } = pool
   if (status === undefined || status.observedGeneration !== metadata.generation) return undefined
   const stalled = stallOf(pool)
-  if (stalled !== undefined) return stalled.message
+  // A pool whose addons do not start still has members to lease, and a stuck removal is no mistake in the file.
+  if (stalled && stalled.reason !== Reason.TemplateFailed && stalled.reason !== Reason.RecyclingStuck)
+    return stalled.message
   // An unknown template counts as a failure only if an addon, such as an unreadable chart, is the cause. A missing
   // BootstrapConfig may simply not have reached the operator's cache yet.
   const unreadable = whyTemplateUnknown(pool)

@@ -3,7 +3,7 @@
 import { plural } from '../../base/plural.ts'
 import type { PoolView } from '../../client/api.ts'
 import type { Attention } from '../../client/describe-attention.ts'
-import { stalledCause } from '../../client/describe-revision.ts'
+import { failureState, stalledCause } from '../../client/describe-revision.ts'
 import type { Output, OutputFormat } from '../terminal/output.ts'
 
 const HEADER = ['POOL', 'PHASE', 'READY', 'LEASED', 'CREATING', 'RECYCLING', 'UNHEALTHY', 'QUARANTINED', 'QUEUE']
@@ -25,11 +25,16 @@ export function printPools(
   for (const pool of pools) printNotice(output, pool, printed)
 }
 
+const FAILURES: Readonly<Record<string, string>> = {
+  UpgradeFailed: 'has a failed upgrade',
+  TemplateFailed: 'has a template that does not work',
+}
+
 function printNotice(output: Output, view: PoolView, printed: readonly Attention[]): void {
   const { name, notice, outdated, untried } = view
   const stalled = stalledCause(view)
   const isNew = !printed.some(({ pool, reason }) => pool === name && reason === (stalled ?? notice)?.reason)
-  const state = view.failedUpgrade === undefined ? `is stalled (${stalled?.reason})` : 'has a failed upgrade'
+  const state = FAILURES[stalled?.reason ?? ''] ?? `is stalled (${stalled?.reason})`
   if (isNew && stalled !== undefined) output.note(`pool ${name} ${state}: ${stalled.message}`)
   else if (isNew && notice !== undefined) output.note(`pool ${name} (${notice.reason}): ${notice.message}`)
   if (untried) output.note(`pool ${name}: revision ${view.revision} is untried`)
@@ -41,7 +46,15 @@ function printNotice(output: Output, view: PoolView, printed: readonly Attention
 
 function poolRow(pool: PoolView): readonly string[] {
   const counts = [pool.ready, pool.leased, pool.creating, pool.recycling, pool.unhealthy, pool.quarantined]
-  return [pool.name, pool.phase ?? 'Unknown', ...[...counts, pool.queueDepth].map((count) => String(count ?? 0))]
+  return [pool.name, phaseCell(pool), ...[...counts, pool.queueDepth].map((count) => String(count ?? 0))]
+}
+
+/** Shows a failure in place of a phase that sounds harmless, and after a phase that names another problem. */
+function phaseCell(pool: PoolView): string {
+  const { phase = 'Unknown' } = pool
+  const failure = failureState(pool)
+  if (failure === undefined) return phase
+  return ['Failing', 'Backoff', 'Quarantined'].includes(phase) ? `${phase},${failure}` : failure
 }
 
 function wideCells({ policy }: PoolView): readonly string[] {

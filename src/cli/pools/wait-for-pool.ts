@@ -42,20 +42,14 @@ const cannotRefill = ({ ready, notice }: PoolView): boolean =>
   ready === 0 && (notice?.reason === 'GateNotReady' || notice?.reason === 'CreateFailed')
 
 function stallOf(pool: PoolView): PoolView['stalled'] {
-  return (
-    stalledCause(pool) ?? (pool.failing === undefined ? undefined : { reason: 'CreateFailed', message: pool.failing })
-  )
+  const cause = stalledCause(pool)
+  if (pool.failing === undefined || (cause !== undefined && cause.reason !== 'TemplateFailed')) return cause
+  return { reason: 'CreateFailed', message: pool.failing }
 }
 
-/**
- * Returns a reason to stop waiting if the pool's first template has failed and the only goal is `healthy`. Other goals
- * keep waiting, because such a pool is not stalled, and its members may still become Ready.
- */
-function failedTemplate({ failedTemplate: message }: PoolView, goals: readonly PoolGoal[]): PoolView['stalled'] {
-  return message !== undefined && goals.every(({ name }) => name === 'healthy')
-    ? { reason: 'TemplateFailed', message }
-    : undefined
-}
+/** A failed first template ends only a wait for `healthy`, because the pool's members may still become Ready. */
+const endsWait = ({ reason }: NonNullable<PoolView['stalled']>, goals: readonly PoolGoal[]): boolean =>
+  reason !== 'TemplateFailed' || goals.every(({ name }) => name === 'healthy')
 
 interface PoolWait {
   readonly name: string
@@ -88,8 +82,8 @@ export function waitForPool(
     isDone(pool, leftMs) {
       wasSeen = true
       if (pool === undefined || goals.some((goal) => goal.holds(pool))) return true
-      const stall = stallOf(pool) ?? failedTemplate(pool, goals)
-      if (stall !== undefined) throw stalledPoolError(pool, stall)
+      const stall = stallOf(pool)
+      if (stall !== undefined && endsWait(stall, goals)) throw stalledPoolError(pool, stall)
       const text = `${name}: waiting for ${wanted} - ${describePool(pool)}${describeTimeLeft(leftMs)}`
       if (leftMs > 0) output.progress(text, { pool })
       return false

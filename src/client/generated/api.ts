@@ -37,6 +37,7 @@ export interface Operations {
       allow_stale?: boolean | null
       diagnostics?: boolean | null
       idle_timeout?: string | null
+      wait_seconds?: number | null
     }
     /**
      * The new lease, or the existing one with the same idempotency key.
@@ -670,6 +671,17 @@ export interface Operations {
        * Set if the pool is being deleted, which waits for this lease.
        */
       warning?: string
+    }
+  }
+  /**
+   * Release the lease of a request.
+   */
+  releaseLeaseByKey: {
+    params: {
+      /**
+       * The idempotency key of your request.
+       */
+      key: string
     }
   }
   /**
@@ -1446,6 +1458,23 @@ export interface Operations {
        */
       failing?: string
       /**
+       * Set from a failure to create a member until one is Ready.
+       */
+      backoff?: {
+        /**
+         * Members that have failed in a row.
+         */
+        failures: number
+        /**
+         * Why the last one failed.
+         */
+        lastFailure?: string
+        /**
+         * When the pool tries again (RFC 3339). A past time means that it need not wait.
+         */
+        nextAttemptAt?: string
+      }
+      /**
        * Number of the current revision.
        */
       revision?: number
@@ -1600,6 +1629,23 @@ export interface Operations {
        * The last error, if three or more members of the current template have failed in a row with an error.
        */
       failing?: string
+      /**
+       * Set from a failure to create a member until one is Ready.
+       */
+      backoff?: {
+        /**
+         * Members that have failed in a row.
+         */
+        failures: number
+        /**
+         * Why the last one failed.
+         */
+        lastFailure?: string
+        /**
+         * When the pool tries again (RFC 3339). A past time means that it need not wait.
+         */
+        nextAttemptAt?: string
+      }
       /**
        * Number of the current revision.
        */
@@ -2340,6 +2386,10 @@ export interface Operations {
        * The progress, or the cause of a failure.
        */
       message: string
+      /**
+       * Stable code of the cause, if the state is `Stalled`.
+       */
+      reason?: string
       /**
        * What changed, without values.
        *
@@ -12365,6 +12415,23 @@ export interface Operations {
          * The last error, if three or more members of the current template have failed in a row with an error.
          */
         failing?: string
+        /**
+         * Set from a failure to create a member until one is Ready.
+         */
+        backoff?: {
+          /**
+           * Members that have failed in a row.
+           */
+          failures: number
+          /**
+           * Why the last one failed.
+           */
+          lastFailure?: string
+          /**
+           * When the pool tries again (RFC 3339). A past time means that it need not wait.
+           */
+          nextAttemptAt?: string
+        }
         /**
          * Number of the current revision.
          */

@@ -6,6 +6,7 @@ export const ROUTES = {
   extendLease: { method: 'PATCH', path: '/v1/leases/{id}' },
   releaseLease: { method: 'DELETE', path: '/v1/leases/{id}' },
   keepLease: { method: 'POST', path: '/v1/leases/{id}/keep' },
+  releaseLeaseByKey: { method: 'DELETE', path: '/v1/lease-requests/{key}' },
   heartbeatLease: { method: 'POST', path: '/v1/leases/{id}/heartbeat' },
   watchLease: { method: 'GET', path: '/v1/leases/{id}/events' },
   getLeaseDiagnostics: { method: 'GET', path: '/v1/leases/{id}/diagnostics' },

@@ -62,7 +62,9 @@ export function createFailingAddonGauge({ addonNotStarted }: OperatorMetrics) {
     observe(observed: PoolObserved, now: number): void {
       const profile = observed.pool.metadata.name
       forget(profile)
-      const mayFail = observed.instances.some(({ status }) => status?.workloads?.notStarted.length)
+      const mayFail =
+        observed.pool.status?.trial?.workload ||
+        observed.instances.some(({ status }) => status?.workloads?.notStarted.length)
       const failing = mayFail ? failingWorkload(gatherFacts(observed, now))?.workload : undefined
       const { addon = '', workload = '', pod = '', reason = failing ? 'NotReady' : '' } = failing ?? {}
       const labels = { profile, addon, workload, pod, reason }

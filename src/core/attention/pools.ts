@@ -9,7 +9,15 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { recentQueueTimeouts } from '../pool/queue-timeouts.ts'
-import { describePause, describePin, describeReapplied, stallOf, undoCommand } from '../pool/revisions/history.ts'
+import {
+  describePause,
+  describePin,
+  describeReapplied,
+  isFailedRevision,
+  isStallOfTemplate,
+  stallOf,
+  undoCommand,
+} from '../pool/revisions/history.ts'
 import { describeChanges, untouchedBy } from '../pool/spec-change.ts'
 import { type Attention, MAX_OBJECTS } from './entry.ts'
 
@@ -28,14 +36,18 @@ const ROUTINE: ReadonlySet<string> = new Set([
   Reason.SnapshotSlower,
 ])
 
+/** The reasons that get an entry of their own, which names all affected members whatever else is wrong with the pool. */
+const LISTED_BY_MEMBER: ReadonlySet<string> = new Set([Reason.Quarantined, Reason.NotAnswering])
+
 /**
- * Returns the attention entries for a pool. `instances` is called only if the pool's status counts a quarantined
- * member, and it may also return members of other pools.
+ * Returns the attention entries for a pool. `instances` is called only if the pool's status counts a leased or
+ * quarantined member, and it may also return members of other pools.
  */
 export const poolAttention = (pool: ClusterPool, instances: () => readonly ClusterInstance[]): Attention[] => [
   ...notice(pool),
   ...pinAndPause(pool),
   ...failingJobs(pool),
+  ...(pool.status?.leased ? silentClusters(pool, instances()) : []),
   ...(pool.status?.quarantined ? quarantine(pool, instances()) : []),
 ]
 
@@ -44,7 +56,7 @@ function notice(pool: ClusterPool): Attention[] {
   const { name } = pool.metadata
   const stalled = stallOf(pool)
   const condition = stalled ?? findCondition(status?.conditions, ConditionType.Notice)
-  if (condition === undefined || ROUTINE.has(condition.reason) || condition.reason === Reason.Quarantined) return []
+  if (condition === undefined || ROUTINE.has(condition.reason) || LISTED_BY_MEMBER.has(condition.reason)) return []
   const { reason, message: cause, lastTransitionTime } = condition
   if (reason === Reason.UpgradePaused && status?.pause) return []
   const isHeld = findCondition(status?.conditions, ConditionType.Upgrading)?.reason === Reason.UpgradeHeld
@@ -75,14 +87,13 @@ const about = (pool: string, topic = ''): Pick<Attention, 'name' | 'pool' | 'obj
 
 function asStalled(entry: Attention, { metadata: { name: pool }, status }: ClusterPool): Attention {
   const undoTo = status?.trial?.undoTo
-  const title =
-    entry.reason === Reason.UpgradeFailed ? `The upgrade of pool ${pool} has failed` : `Pool ${pool} is stalled`
-  const isOfTemplate = entry.reason !== Reason.CrdOutdated && entry.reason !== Reason.FloorNeverSatisfied
+  const failed = entry.reason === Reason.UpgradeFailed ? 'upgrade' : 'template'
+  const title = isFailedRevision(entry.reason) ? `The ${failed} of pool ${pool} has failed` : `Pool ${pool} is stalled`
   return {
     ...entry,
     severity: 'error',
     title,
-    ...(isOfTemplate && undoTo && { command: undoCommand(pool, undoTo, status) }),
+    ...(isStallOfTemplate(entry.reason) && undoTo && { command: undoCommand(pool, undoTo, status) }),
   }
 }
 
@@ -196,6 +207,32 @@ function queueTimeouts(pool: ClusterPool, now: number): Attention[] {
       cause: `${plural(timeouts.count, 'lease')} got no cluster, the last at ${timeouts.lastAt}`,
       since: timeouts.since,
       command: `kobe pool explain ${name}`,
+    },
+  ]
+}
+
+/** Names the leased members that do not answer. It leaves out their leases, which not every user of the pool may see. */
+function silentClusters({ metadata: { name } }: ClusterPool, instances: readonly ClusterInstance[]): Attention[] {
+  const silent = instances.flatMap(({ metadata, spec, status }) => {
+    const found = spec.poolRef?.name === name ? findCondition(status?.conditions, ConditionType.Notice) : undefined
+    return found?.reason === Reason.NotAnswering ? { ...found, member: metadata.name } : []
+  })
+  const [first] = silent.sort((a, b) =>
+    `${a.lastTransitionTime}${a.member}`.localeCompare(`${b.lastTransitionTime}${b.member}`),
+  )
+  if (first === undefined) return []
+  return [
+    {
+      name: `pool/${name}/silent`,
+      pool: name,
+      severity: 'warning',
+      title: `Pool ${name} has ${plural(silent.length, 'leased cluster that does', 'leased clusters that do')} not answer`,
+      reason: Reason.NotAnswering,
+      cause: `${first.member}: ${first.message}`,
+      objects: silent.slice(0, MAX_OBJECTS).map(({ member }) => ({ kind: 'ClusterInstance', name: member })),
+      since: first.lastTransitionTime,
+      advice: 'check the load of its host, or have its holder release it',
+      command: `kobe explain pool ${name}`,
     },
   ]
 }

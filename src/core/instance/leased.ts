@@ -3,17 +3,19 @@
  * the lease is released, expired or gone, the member goes to Recycling, never back to Ready: a used member is never offered again.
  */
 
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { type Condition, ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { diagnosticsDue } from '../lease/diagnostics.ts'
 import { planFork } from './fork.ts'
-import { withNotice } from './instance-status.ts'
+import { type Cause, withNotice } from './instance-status.ts'
 import { endOfUse } from './lease-holds.ts'
-import type { InstanceObserved } from './observed.ts'
-import { arrival, keepRunning, note, type Step, toRecycling } from './step.ts'
+import type { InstanceObserved, ProbeEvidence } from './observed.ts'
+import { nextProbeAt } from './probe-schedule.ts'
+import { arrival, keepRunning, note, poll, type Step, toRecycling } from './step.ts'
 import { proveInUse } from './workloads.ts'
 
 export function planLeased(observed: InstanceObserved, now: number): Step {
@@ -52,7 +54,7 @@ function keepLeased(observed: InstanceObserved, { spec }: ClusterLease, now: num
   const { state, reason, message } = member
   if (state === 'Failed' && reason === Reason.DataLost) return toRecycling(observed, { reason, message }, now)
   if (state === 'Running') {
-    const running = { ...kept, status: withNotice(instance, undefined, now) }
+    const running = watchAnswers(observed, kept, now)
     // A fork's workloads were copied from another cluster, so they do not show whether this member's template works.
     return spec.from === undefined ? proveInUse(observed, running, now) : running
   }
@@ -63,6 +65,44 @@ function keepLeased(observed: InstanceObserved, { spec }: ClusterLease, now: num
 }
 
 const NOT_READY = 'leased, but not ready: '
+
+/**
+ * How a leased member is probed. The pool's `healthCheck` does not apply, because it decides when to destroy a member.
+ * With a probe's timeout of 5 s, a lease shows the outage after 50 s at the latest.
+ */
+const PROBES = { intervalMs: 30_000, afterFailureMs: 10_000, failureThreshold: 2 }
+
+/**
+ * Adds to `step` the probes of a leased member whose backend reports it as running, because a process that runs may
+ * still hang. Only the beginning and the end of an outage are written.
+ */
+function watchAnswers({ instance, evidence, watchingSince }: InstanceObserved, step: Step, now: number): Step {
+  const leasedAt = parseTimestamp(instance.status?.stateSince) ?? 0
+  // A probe from before the lease does not count, because the member passed another one when it was handed out.
+  const probe = evidence.probe !== undefined && evidence.probe.at >= leasedAt ? evidence.probe : undefined
+  const reported = findCondition(instance.status?.conditions, ConditionType.Notice)
+  const cause = silenceOf(probe, reported)
+  const isFailing = cause !== undefined || probe?.healthy === false
+  const due = isFailing
+    ? (probe?.at ?? 0) + PROBES.afterFailureMs
+    : nextProbeAt(instance.metadata.uid, PROBES.intervalMs, probe?.at ?? Math.max(leasedAt, watchingSince))
+  const { actions = [], wakeAt = [] } = poll({ kind: 'ProbeMember' }, due, PROBES.intervalMs, now)
+  return {
+    actions: actions.concat(step.actions ?? []),
+    wakeAt: wakeAt.concat(step.wakeAt ?? []),
+    status: withNotice(instance, cause, now),
+    notes: cause ? [note(cause, 'Warning')] : [],
+  }
+}
+
+/** Returns why the member counts as not answering. A reported outage lasts until a probe passes, also across a restart of Kobe. */
+function silenceOf(probe: ProbeEvidence | undefined, reported: Condition | undefined): Cause | undefined {
+  const reason = Reason.NotAnswering
+  if (probe?.healthy) return undefined
+  if (reported?.reason === reason) return { reason, message: reported.message }
+  if (probe === undefined || probe.failuresInARow < PROBES.failureThreshold) return undefined
+  return { reason, message: `${NOT_READY}its API server does not answer: ${probe.message ?? 'no details'}` }
+}
 
 /** Returns why a leased member is down, from the Notice condition that `keepLeased` sets. */
 export function outageOf({ status }: ClusterInstance): { reason: string; message: string } | undefined {

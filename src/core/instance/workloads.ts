@@ -11,7 +11,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import {
   awaitedWorkloads,
   awaitsAddons,
-  describeWorkload,
+  describeAddon,
   hasFallback,
   haveStarted,
   holdsForAddons,
@@ -81,7 +81,7 @@ export function awaitWorkloads(observed: InstanceObserved, now: number): Step | 
   if (haveStarted(pool.spec, workloads, excused)) return undefined
   const [first] = awaitedWorkloads(pool.spec, workloads, excused)
   const message = first
-    ? `addon ${first.addon}: ${describeWorkload(first)}`
+    ? describeAddon(first)
     : (workloads?.error ?? 'waiting for the workloads of its addons to start')
   const { activeBootstrap: _done, ...before } = statusOf(instance)
   const status = { ...before, provisioned: true, ...(workloads && { workloads }) }
@@ -102,13 +102,13 @@ function isTrial({ instance: { status } }: InstanceObserved, { spec, status: poo
 
 /**
  * Reports whether a member should wait briefly for its addons to start or to show a fault. It waits only if its pool is
- * upgrading to a template that has not worked yet. Without the wait, in a pool without a fallback, a queue of short
- * jobs could use up each member before it is checked, and the upgrade would get no result.
+ * trying a template that has not worked yet. Without the wait, in a pool without a fallback, a queue of short jobs
+ * could use up each member before it is checked, and the template would get no result.
  */
 function awaitsFirstResult(observed: InstanceObserved, pool: ClusterPool, now: number): boolean {
   const workloads = latestWorkloads(observed)
   if (
-    !isUpgradeUnproven(pool) ||
+    !(isUpgradeUnproven(pool) || isOutrunByJobs(pool)) ||
     workloads?.error ||
     awaitedWorkloads(pool.spec, workloads, pool.status?.excusedWorkloads).some(({ reason }) => reason)
   )
@@ -117,4 +117,13 @@ function awaitsFirstResult(observed: InstanceObserved, pool: ClusterPool, now: n
   const timeoutAt =
     (parseTimestamp(observed.instance.status?.stateSince) ?? now) + resolvePoolOptions(pool.spec, 1).creatingTimeoutMs
   return now - firstLook < Math.min(FIRST_RESULT_MS, (timeoutAt - firstLook) / 2)
+}
+
+/**
+ * Reports whether jobs have taken members of a new pool before those showed if its template works. The first members of
+ * a pool never wait for their addons, so that its first jobs start as early as they can.
+ */
+function isOutrunByJobs({ status }: ClusterPool): boolean {
+  if (!status?.trial?.first || status.trial.failure !== undefined) return false
+  return status.lastReadyMaxIndex > 0 && status.highestIndex > status.ready + status.creating
 }

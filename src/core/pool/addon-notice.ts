@@ -3,14 +3,15 @@ import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'
 import type { Addon } from '../../api/v1alpha1/cluster-template.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
-import { awaitedWorkloads, describeWorkload, holdsForAddons } from './addon-workloads.ts'
+import { awaitedWorkloads, describeAddon, holdsForAddons } from './addon-workloads.ts'
 import type { PoolFacts } from './facts.ts'
 import type { Member } from './member.ts'
 import { isFailing } from './proof.ts'
 import { withUndo } from './revisions/notices.ts'
 
 interface FailingWorkload {
-  readonly member: Member
+  /** It is absent if jobs have taken the members in which the workload was seen to fail. */
+  readonly member?: Member
   readonly workload: UnstartedWorkload
 }
 
@@ -23,13 +24,14 @@ const checked = ({ by }: PoolFacts): Member[] =>
  * (`excused`) are returned only if no other fails; they are still reported because leased clusters lack them.
  */
 export function failingWorkload(facts: PoolFacts): FailingWorkload | undefined {
-  const { observed, proof, now } = facts
+  const { observed, proof, trial, now } = facts
   const failing = checked(facts).flatMap((member) =>
     awaitedWorkloads(observed.pool.spec, member.workloads)
       .filter((workload) => isFailing(member, workload, now))
       .map((workload) => ({ member, workload })),
   )
-  return failing.find(({ workload }) => !proof.excused.includes(workload.workload)) ?? failing[0]
+  const remembered = trial?.workload && { workload: trial.workload }
+  return failing.find(({ workload }) => !proof.excused.includes(workload.workload)) ?? remembered ?? failing[0]
 }
 
 const isHeld = ({ proof, trial }: PoolFacts): boolean => proof.isPending && trial?.isUpgrade === true
@@ -44,8 +46,7 @@ export function addonNotStarted(facts: PoolFacts): Note | undefined {
 
 function causeOf(facts: PoolFacts): { readonly text: string; readonly addon: string } | undefined {
   const { member, workload } = failingWorkload(facts) ?? {}
-  if (member && workload)
-    return { text: `${member.name}: addon ${workload.addon}: ${describeWorkload(workload)}`, addon: 'that addon' }
+  if (workload) return { text: `${member ? `${member.name}: ` : ''}${describeAddon(workload)}`, addon: 'that addon' }
   const unread = facts.proof.isPending ? checked(facts).find(({ workloads }) => workloads?.error) : undefined
   if (unread === undefined || !holdsForAddons(facts.observed.pool.spec)) return undefined
   return { text: `${unread.name}: its workloads cannot be read: ${unread.workloads?.error}`, addon: 'every addon' }

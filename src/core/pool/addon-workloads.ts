@@ -36,3 +36,6 @@ export const haveStarted = (spec: PoolSpec, workloads: Workloads | undefined, ex
 /** Describes a workload that has not started, such as `Deployment shop/web has not started: pod web-1: ImagePullBackOff: ...`. */
 export const describeWorkload = ({ workload, pod, message }: UnstartedWorkload): string =>
   [`${workload} has not started`, pod && `pod ${pod}`, message ?? (pod && 'not ready')].filter(Boolean).join(': ')
+
+export const describeAddon = (workload: UnstartedWorkload): string =>
+  `addon ${workload.addon}: ${describeWorkload(workload)}`

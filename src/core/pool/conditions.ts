@@ -1,7 +1,8 @@
 /**
  * Computes a pool's conditions, following the kstatus conventions. `Reconciling` and `Stalled` are present only while
- * they are true, and never together. `Ready` reports whether the pool matches its spec. A pool that waits is
- * Reconciling; it is Stalled only if someone has to intervene.
+ * they are true, and never together. `Ready` reports whether the pool matches its spec, which a new pool
+ * does only once its template has worked. A pool that waits is Reconciling; it is Stalled only if someone has to
+ * intervene.
  */
 
 import type { PoolStatus, UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -14,7 +15,8 @@ import type { Note } from '../plan.ts'
 import type { PartialPlan, PoolFacts } from './facts.ts'
 import { cannotCreate, stalledCause } from './notice.ts'
 import { healthyAt } from './phase.ts'
-import { failedUpgrade, pausedPool } from './revisions/notices.ts'
+import { failedRevision, pausedPool, unprovenPool } from './revisions/notices.ts'
+import { placesBlocked } from './stuck-removals.ts'
 import type { Target } from './target.ts'
 
 interface ConditionContext {
@@ -71,9 +73,17 @@ function readyFinding({ facts, notice, phase, upgrade }: ConditionContext): Find
     return no(Reason.Quarantined, `${plural(by.quarantined.length, 'member')} quarantined: ${counts}`)
   if (phase === PoolPhase.Failing)
     return no(Reason.Failing, `${notice?.message ?? facts.failures.lastReason}; ${counts}`)
-  if (phase === PoolPhase.Idle) return yes(Reason.Idle, 'scaled to zero; the next lease creates a member')
-  if (usable >= wanted) return yes(Reason.AtTarget, counts)
-  return no(phase === PoolPhase.Backoff ? Reason.Backoff : Reason.Warming, counts)
+  if (usable < wanted) return no(whyShort(facts, phase), counts)
+  const unproven = unprovenPool(facts)
+  if (unproven !== undefined) return { status: 'False', reason: unproven.reason, message: unproven.message }
+  return phase === PoolPhase.Idle
+    ? yes(Reason.Idle, 'scaled to zero; the next lease creates a member')
+    : yes(Reason.AtTarget, counts)
+}
+
+function whyShort(facts: PoolFacts, phase: PoolPhase): Reason {
+  if (phase === PoolPhase.Backoff) return Reason.Backoff
+  return facts.by.creating.length === 0 && placesBlocked(facts) ? Reason.RecyclingStuck : Reason.Warming
 }
 
 function availableFinding({ facts, notice, phase }: ConditionContext): Finding {
@@ -88,6 +98,8 @@ function availableFinding({ facts, notice, phase }: ConditionContext): Finding {
   const found = why[phase]
   if (found !== undefined) return found
   if (by.creating.length > 0) return no(Reason.Warming, `no member is free, ${by.creating.length} on the way`)
+  if (placesBlocked(facts))
+    return no(Reason.RecyclingStuck, 'no member is free, and stuck ones count against the limit')
   return by.leased.length > 0
     ? no(Reason.AllLeased, 'every member is leased')
     : no(Reason.Warming, 'no member is free yet')
@@ -110,7 +122,7 @@ function upgradingFinding({ facts, upgrade }: ConditionContext): Finding {
   }
   const progress = `${plural(upgrade.remaining, 'outdated member')} left, ${leased} of them leased; maxRecycling ${options.maxRecycling}, maxSurge ${options.maxSurge}, floor ${options.floor}`
   if (options.maxRecycling === 0) return yes(Reason.UpgradePaused, progress)
-  if (failedUpgrade(facts) !== undefined) return yes(Reason.UpgradeFailed, progress)
+  if (failedRevision(facts) !== undefined) return yes(Reason.UpgradeFailed, progress)
   return yes(facts.proof.isPending ? Reason.UpgradeHeld : Reason.Upgrading, progress)
 }
 
@@ -129,7 +141,8 @@ function capacityFinding({ facts, target }: ConditionContext): Finding {
       `${plural(by.quarantined.length, 'quarantined member counts', 'quarantined members count')} against the limit of ${options.ceiling}`,
     )
   }
-  return no(Reason.AtTarget, 'there is capacity for every member')
+  const stuck = target.have < target.total ? placesBlocked(facts) : undefined
+  return asFinding(stuck) ?? no(Reason.AtTarget, 'there is capacity for every member')
 }
 
 function reconcilingFinding({ facts, planned, phase, upgrade }: ConditionContext): Finding | undefined {
@@ -149,7 +162,9 @@ function reconcilingFinding({ facts, planned, phase, upgrade }: ConditionContext
   if (phase === PoolPhase.ScalingDown) return yes(Reason.ScalingDown, 'removing surplus members')
   const usable = by.ready.length + by.leased.length
   const wanted = healthyAt(facts, false)
-  return usable < wanted ? yes(Reason.ScalingUp, `${usable} of ${plural(wanted, 'member')} Ready or leased`) : undefined
+  return usable < wanted
+    ? yes(Reason.ScalingUp, `${usable} of ${plural(wanted, 'member')} Ready or leased`)
+    : asFinding(unprovenPool(facts))
 }
 
 function whatIsLeft(facts: PoolFacts, { remaining }: UpgradeStatus): string {

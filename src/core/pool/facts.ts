@@ -60,14 +60,14 @@ export interface PoolFacts {
 
 export interface Trial extends TrialStatus {
   /**
-   * True if the template replaces an earlier one. A pool's first template is not an upgrade, so it is never reported as
-   * `UpgradeFailed`.
+   * True if the template replaces an earlier one. A pool's first template is not an upgrade, so its failure has the
+   * reason `TemplateFailed` and not `UpgradeFailed`.
    */
   readonly isUpgrade: boolean
   readonly isUntried: boolean
   /**
-   * True if a member of an upgrade has failed or has not started its addons, and the pool is not paused. Kobe then
-   * keeps trying the template even if no lease needs a member.
+   * True if a member has failed or has not started its addons, and the pool is not paused. Kobe then keeps trying the
+   * template even if no lease needs a member.
    */
   readonly isRetried: boolean
   /** The time at which the template counts as failed if its addons have still not started, in epoch milliseconds. */

@@ -18,10 +18,11 @@ import { failingFallback, withFallbackState } from './fallback-notice.ts'
 import { limitingSetting, sizeFields } from './limiting-setting.ts'
 import { isOfCurrentRevision, type Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
-import { failedUpgrade, pausedPool, pinnedPool, stalledByPin, untestedGates, withUndo } from './revisions/notices.ts'
+import { failedRevision, pausedPool, pinnedPool, stalledByPin, untestedGates, withUndo } from './revisions/notices.ts'
 import { inBackoff } from './rules/backoff.ts'
 import { isStaying } from './snapshots/gather.ts'
 import { snapshotNotice, snapshotsIgnored } from './snapshots/report.ts'
+import { stalledByRemovals } from './stuck-removals.ts'
 import { missingCurrent, targetOf } from './target.ts'
 import { whyFloorUnreachable } from './unreachable-floor.ts'
 import { unsupportedMessage } from './unsupported.ts'
@@ -35,7 +36,7 @@ const CAUSES: readonly CauseFinder[] = [
   backendProblem,
   creationFailures,
   addonNotStarted,
-  failedUpgrade,
+  failedRevision,
   failingFallback,
   blockedMember,
   impossibleUpgrade,
@@ -74,8 +75,9 @@ export function stalledCause(facts: PoolFacts): Note | undefined {
     outdatedCrd(facts) ??
     unsupported(facts) ??
     bootstrap ??
-    failedUpgrade(facts) ??
+    failedRevision(facts) ??
     impossibleUpgrade(facts) ??
+    stalledByRemovals(facts) ??
     stalledByPin(facts)
   )
 }

@@ -27,7 +27,8 @@ import { bootstrapDeadline, ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
 import { startingUntil } from './proof.ts'
-import { endOfPinNotes, failedUpgrade } from './revisions/notices.ts'
+import { isFailedRevision } from './revisions/history.ts'
+import { endOfPinNotes, failedRevision } from './revisions/notices.ts'
 import { planRestore } from './revisions/restore.ts'
 import { riskyDefaultNotes } from './risky-defaults.ts'
 import { backoffNote, inBackoff } from './rules/backoff.ts'
@@ -45,6 +46,7 @@ import { goldenRule } from './snapshots/golden-rule.ts'
 import { specChangedNotes } from './spec-change.ts'
 import { stamps } from './stamps.ts'
 import { poolStatus } from './status.ts'
+import { removalDeadlines } from './stuck-removals.ts'
 import { demandEnds } from './target.ts'
 import { whyFloorUnreachable } from './unreachable-floor.ts'
 
@@ -72,6 +74,7 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
     ...planned.wakeAt,
     bootstrapDeadline(facts),
     facts.trial?.deadline,
+    ...removalDeadlines(facts),
     ...startDeadlines(facts),
   ])
   return omitUndefined({
@@ -87,10 +90,10 @@ const startDeadlines = ({ members }: PoolFacts): number[] =>
 
 /**
  * Returns the notes of the plan together with the pool's notice and a note on ignored settings. If the notice is
- * `UpgradeFailed`, nothing is added, because the plan already has that note.
+ * that of a failed revision, nothing is added, because the plan already has that note.
  */
 function notesOf(facts: PoolFacts, { notes }: PartialPlan, notice: Note | undefined): readonly Note[] {
-  if (notice === undefined || notice.reason === Reason.UpgradeFailed) return notes
+  if (notice === undefined || isFailedRevision(notice.reason)) return notes
   const ignored = notice.reason === Reason.SpecIgnored ? undefined : ignoredSettings(facts)
   return ignored === undefined ? [...notes, notice] : [...notes, notice, ignored]
 }
@@ -119,7 +122,7 @@ function gates(facts: PoolFacts): RuleOutcome {
     ...failureNotes(facts.failures),
     ...(facts.fallback ? failureNotes(facts.fallback.failures) : []),
     ...specChangedNotes(facts.observed, facts.history),
-    ...[failedUpgrade(facts) ?? []].flat(),
+    ...[failedRevision(facts) ?? []].flat(),
     ...ineffectiveSettingNotes(facts),
     ...stuckRecycling(facts),
   ]

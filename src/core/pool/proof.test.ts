@@ -57,6 +57,14 @@ function plan(instances: ClusterInstance[], { spec, status: before, lastWorking,
 }
 
 describe('an upgrade of a pool with addons', () => {
+  test('names the cause of its failure once a member shows it', () => {
+    const unstartedSince = formatTimestamp(T0 - 3_600 * SECOND)
+    const vague = plan([aReady({ n: 2, ...STARTING })], { status: { revision: 2, trial: { unstartedSince } } }).status
+    expect(vague.trial?.failure).toMatch(/has not started$/)
+    const both = [aReady({ n: 2, ...STARTING }), aReady({ n: 3, ...STUCK })]
+    expect(plan(both, { status: vague }).status.trial?.failure).toMatch(/pod web-1: not found$/)
+  })
+
   test('is held by a workload that does not start, says why, and offers the old members first', () => {
     const { deeds, status, notice, offered } = plan([old(1), old(2), aReady({ n: 3, ...STUCK })])
     expect({ deeds, offered }).toEqual({ deeds: [], offered: [1, 2, 3] })

@@ -38,13 +38,7 @@ export function parseLeaseRequest(
       field: 'profile',
     })
   }
-  const alias = body.alias ?? undefined
-  if (alias !== undefined && !DNS_LABEL.test(alias)) {
-    throw new ApiError('invalid_alias', {
-      detail: `alias '${shorten(alias)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`,
-      field: 'alias',
-    })
-  }
+  const alias = aliasOf(body)
   const ttlMs = durationField(body.ttl, 'ttl')
   const idleTimeout = body.idle_timeout ?? undefined
   durationField(idleTimeout, 'idle_timeout')
@@ -58,8 +52,17 @@ export function parseLeaseRequest(
     metadata: metadataOf(body),
     idleTimeout,
     diagnostics: body.diagnostics ?? undefined,
+    waitSeconds: body.wait_seconds ?? undefined,
     source,
     idempotency: idempotencyOf(principal, pool, { body, keyHeader }),
+  })
+}
+
+function aliasOf({ alias }: CreateLeaseBody): string | undefined {
+  if (alias === undefined || alias === null || DNS_LABEL.test(alias)) return alias ?? undefined
+  throw new ApiError('invalid_alias', {
+    detail: `alias '${shorten(alias)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`,
+    field: 'alias',
   })
 }
 

@@ -40,6 +40,13 @@ export const CreateLeaseBody = object('A request for a cluster. Unknown fields a
   idle_timeout: nullable(
     text('Release the lease after this long without requests, open streams (such as watches) or heartbeats.'),
   ),
+  wait_seconds: nullable(
+    Type.Integer({
+      minimum: 0,
+      description:
+        'How long you will wait for a cluster. If a pool whose members fail makes its next attempt within that time, the lease is queued instead of refused. It does not end the lease.',
+    }),
+  ),
 })
 export type CreateLeaseBody = Static<typeof CreateLeaseBody>
 

@@ -46,6 +46,13 @@ export const PoolView = object('One pool.', {
   failing: optional(
     text('The last error, if three or more members of the current template have failed in a row with an error.'),
   ),
+  backoff: optional(
+    object('Set from a failure to create a member until one is Ready.', {
+      failures: count('Members that have failed in a row.'),
+      lastFailure: optional(text('Why the last one failed.')),
+      nextAttemptAt: optional(text('When the pool tries again (RFC 3339). A past time means that it need not wait.')),
+    }),
+  ),
   revision: optional(count('Number of the current revision.')),
   failedUpgrade: optional(
     text('Why the upgrade has failed. The pool still serves leases, so this is not part of `stalled`.'),

@@ -13,6 +13,7 @@ import {
   describePause,
   describePin,
   hasUnobservedChange,
+  isFailedRevision,
   isUpgradeUnproven,
   stallOf,
 } from '../../core/pool/revisions/history.ts'
@@ -32,6 +33,7 @@ export function poolView(pool: ClusterPool): PoolView {
     queueDepth: status?.queueDepth ?? 0,
     ...upgradeFields(pool),
     failing: hasUnobservedChange(pool) || isDeleting(pool) ? undefined : lastingFailure(pool),
+    backoff: backoffView(pool),
     outdated: status?.drifted || undefined,
     notice: conditionView(pool, ConditionType.Notice),
     policy: { ...policyView(pool.spec), ceiling: poolCeiling(pool.spec) },
@@ -39,8 +41,8 @@ export function poolView(pool: ClusterPool): PoolView {
 }
 
 /**
- * Returns the fields of a pool's response that describe its upgrade. A failed upgrade is reported as `failedUpgrade`
- * and not as `stalled`, because older clients give up a queued lease when they see `stalled`.
+ * Returns the fields of a pool's response that describe its upgrade. A failed revision and a stuck removal are not
+ * reported as `stalled`, because clients give up a queued lease when they see that field, and Kobe keeps trying both.
  */
 function upgradeFields(pool: ClusterPool): Partial<PoolView> {
   const { metadata, status } = pool
@@ -49,7 +51,7 @@ function upgradeFields(pool: ClusterPool): Partial<PoolView> {
   const upgrading = findCondition(status?.conditions, ConditionType.Upgrading)?.reason
   return omitUndefined({
     revision: status?.revision,
-    stalled: hasFailed ? undefined : stalled,
+    stalled: isFailedRevision(stalled?.reason) || stalled?.reason === Reason.RecyclingStuck ? undefined : stalled,
     failedUpgrade: hasFailed && !hasUnobservedChange(pool) ? stalled.message : undefined,
     failedTemplate: hasUnobservedChange(pool) || status?.pause ? undefined : status?.trial?.failure,
     undoTo: status?.trial?.undoTo,
@@ -76,6 +78,12 @@ function lastingFailure({ status }: ClusterPool): string | undefined {
   const isLasting =
     (status?.consecutiveFailures ?? 0) >= FAILING_AFTER && status?.failures?.at(-1)?.reason === Reason.CreateFailed
   return isLasting ? status.lastFailureReason : undefined
+}
+
+function backoffView({ status }: ClusterPool): PoolView['backoff'] {
+  if (!status?.consecutiveFailures) return undefined
+  const { consecutiveFailures: failures, lastFailureReason: lastFailure, nextAttemptAt } = status
+  return omitUndefined({ failures, lastFailure, nextAttemptAt })
 }
 
 export function stalledView(pool: ClusterPool): PoolView['stalled'] {

@@ -22,6 +22,7 @@ export const UpgradeView = object("The state of a pool's upgrade.", {
   gates: RevisionSchema.properties.gates,
   state: choice(['Progressing', 'Paused', 'Untried', 'Complete', 'Failed', 'Stalled'], 'The result so far.'),
   message: text('The progress, or the cause of a failure.'),
+  reason: optional(text('Stable code of the cause, if the state is `Stalled`.')),
   changes: RevisionView.properties.changes,
   ...Type.Pick(PoolView, ['notice', 'undoTo', 'pinned', 'paused']).properties,
   reapplied: optional(text('Set if the current revision has brought back changes that were undone.')),

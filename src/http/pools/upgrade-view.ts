@@ -3,7 +3,6 @@
 import { hash } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
-import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { heldBy } from '../../core/instance/holder.ts'
@@ -20,6 +19,7 @@ import {
   describePin,
   describeReapplied,
   hasUnobservedChange,
+  isFailedRevision,
   revisionOfMember,
 } from '../../core/pool/revisions/history.ts'
 import { describeChanges } from '../../core/pool/spec-change.ts'
@@ -75,11 +75,11 @@ export function upgradeView(
   })
 }
 
-function resultOf(facts: PoolFacts): Pick<UpgradeView, 'state' | 'message'> {
+function resultOf(facts: PoolFacts): Pick<UpgradeView, 'state' | 'message' | 'reason'> {
   const { pool, specHash } = facts.observed
   const { outcome, number } = currentRevision(pool.status) ?? {}
   const stalled = stalledView(pool)
-  if (stalled && stalled.reason !== Reason.UpgradeFailed) return { state: 'Stalled', message: stalled.message }
+  if (stalled && !isFailedRevision(stalled.reason)) return { state: 'Stalled', ...stalled }
   if (specHash.state !== 'known') return { state: 'Progressing', message: specHash.message }
   if (outcome === 'Failed')
     return { state: outcome, message: pool.status?.trial?.failure ?? `revision ${number} cannot be built` }

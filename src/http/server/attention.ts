@@ -1,5 +1,7 @@
 /** Builds the list of problems that need a person's attention, from the cached pools, clusters and operations. */
+
 import { choice, object, optional, text } from '../../api/field.ts'
+import { once } from '../../base/once.ts'
 import { clusterAttention, latestOperation } from '../../core/attention/clusters.ts'
 import { type Attention, MAX_OBJECTS, SEVERITIES } from '../../core/attention/entry.ts'
 import { poolAttention, recentAttention } from '../../core/attention/pools.ts'
@@ -28,13 +30,14 @@ export const AttentionView = object('One thing that needs a person.', {
 export function allAttention({ caches, namespace, clock, ownAttention }: HttpDeps): Attention[] {
   const { pools, instances, clusters, operations } = caches
   const isOurs = isSameNamespace(namespace)
+  const members = once(() => Map.groupBy(instances.list().filter(isOurs), ({ spec }) => spec.poolRef?.name))
   return [
     ...(ownAttention?.() ?? []),
     ...pools
       .list()
       .filter(isOurs)
       .flatMap((pool) => [
-        ...poolAttention(pool, () => instances.list().filter(isOurs)),
+        ...poolAttention(pool, () => members().get(pool.metadata.name) ?? []),
         ...recentAttention(pool, clock.now()),
       ]),
     ...clusters

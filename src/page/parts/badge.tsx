@@ -9,7 +9,10 @@ const LOOKS: readonly (readonly [Look, RegExp])[] = [
   [['warn', 'outdated'], /^(Outdated|Pinned|Restored)$/],
   [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|Kept|Paused)$/],
   [['warn', 'clock'], /^(Pending|Queued|Untried)$/],
-  [['bad', 'alert'], /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|UpgradeFailed|Down|Not ready)$/],
+  [
+    ['bad', 'alert'],
+    /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|(Upgrade|Template)Failed|Down|Not ready)$/,
+  ],
   [['idle', 'cross'], /^(Released|Expired|Cancelled|Refused|Superseded|Recycling)$/],
   [['idle', 'pause'], /^(Idle|Stopped|Created|Unknown)$/],
 ]

@@ -1,5 +1,5 @@
 import { plural } from '../../base/plural.ts'
-import { stalledCause } from '../../client/describe-revision.ts'
+import { failureState, stalledCause } from '../../client/describe-revision.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
 import { AttentionList } from '../parts/attention.tsx'
 import { Badge } from '../parts/badge.tsx'
@@ -30,9 +30,10 @@ const PODS = { real: false, simulated: 'pods are simulated', none: 'no pods run'
  * Returns the state for a pool's badge. An outdated member that is leased does not make it Upgrading, because that
  * member stays until its lease ends.
  */
-function stateOfPool({ stalled, failedUpgrade, paused, unproven, phase }: PoolItem, members: Members): string {
-  if (stalled) return 'Stalled'
-  if (failedUpgrade) return 'UpgradeFailed'
+function stateOfPool(pool: PoolItem, members: Members): string {
+  const { paused, unproven, phase } = pool
+  const failure = failureState(pool)
+  if (failure) return failure
   if (paused) return 'Paused'
   return (unproven || isUpgrading(members)) && /^(Healthy|Scaling)/.test(phase ?? '')
     ? 'Upgrading'

@@ -163,6 +163,15 @@ describe.runIf(needs('kubectl', 'lua'))("Argo CD's health scripts", { timeout: P
     expect(await judge(held)).toEqual(health('Suspended', /maxRecycling 0/))
   })
 
+  test('a new pool is Progressing until its template has a result, and Degraded if it fails', async () => {
+    await createPool('new', shop('stuck', { hasPod: true }))
+    const unproven = await seen('new', (pool) => reasonOf(pool, 'Reconciling') === 'TemplateUnproven')
+    expect(await judge(unproven)).toEqual(health('Progressing', /started/))
+    await editPool('new', { creatingTimeout: '3s' })
+    const failed = await seen('new', (pool) => reasonOf(pool, 'Stalled') === 'TemplateFailed')
+    expect(await judge(failed)).toEqual(health('Degraded', /revision 1 has failed/))
+  })
+
   test('a pool whose upgrade has failed is Degraded, also during a pause', async () => {
     await createPool('broken', shop('1'))
     // The pool is Ready a moment before its addon is checked, and an undo needs a revision that has passed that check.

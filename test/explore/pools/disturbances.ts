@@ -158,7 +158,7 @@ function* sickness(world: World): Generator<Step<World>> {
   for (const instance of world.instances) {
     const uid = instance.metadata.uid ?? ''
     const cluster = world.clusters.get(uid)
-    if (cluster?.state !== 'running' || !isReady(instance)) continue
+    if (cluster?.state !== 'running' || !(isReady(instance) || instance.status?.phase === 'Leased')) continue
     const probes = new Map(world.memory.probes)
     probes.delete(uid)
     const sick = setCluster(remember(world, { probes }), uid, { ...cluster, state: 'sick' })

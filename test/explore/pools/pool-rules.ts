@@ -222,9 +222,9 @@ const createsFit: Rule = (given) => {
   const drifted = ready.filter((instance) => isDrifted(given, instance)).length
   const extra = maxRecycling === 0 ? 0 : Math.min(surge, drifted)
   const recent = observed.instances.filter((instance) => phaseOf(instance) === 'Leased').length
-  // An upgrade that has had a setback is tried again, also in a pool that needs no member.
-  const retry =
-    given.status.upgrade && (given.status.consecutiveFailures > 0 || given.status.trial?.unstartedSince) ? 1 : 0
+  // An upgrade or a first template that has had a setback is tried again, also in a pool that needs no member.
+  const isOnTrial = given.status.upgrade ?? given.status.trial?.first
+  const retry = isOnTrial && (given.status.consecutiveFailures > 0 || given.status.trial?.unstartedSince) ? 1 : 0
   // Edited gates are tried by one extra member.
   const trial = Number(
     given.status.upgrade !== undefined &&

@@ -1,5 +1,6 @@
 /** What must hold for the result of an upgrade, a pause and an undo. It shares no code with the planners. */
 
+import { isDeleting } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { PoolStatus } from '../../../src/api/v1alpha1/pool-status.ts'
@@ -17,6 +18,9 @@ import { contentOf, gateNamed, hasBadGate, named, type World } from './world.ts'
 const revisionOf = (status: PoolStatus | undefined, wanted = status?.revision) =>
   status?.revisions?.find(({ number }) => number === wanted)
 
+const isReady = (status: PoolStatus | undefined): boolean =>
+  status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true
+
 /** No upgrade is complete before its template has worked. The digest of a template is its version. */
 export function resultViolations({ pool, instances }: PoolObserved, status: PoolStatus): Array<string | false> {
   const { template = '', specHash, outcome, number } = revisionOf(status) ?? {}
@@ -26,6 +30,8 @@ export function resultViolations({ pool, instances }: PoolObserved, status: Pool
   const hasWorked = hadMember && !NEVER_WORKS.has(template) && !hasBadGate(pool.spec)
   const has = (reason: string) => status.conditions?.some((condition) => condition.reason === reason) === true
   const isStalled = status.conditions?.some(({ type }) => type === 'Stalled')
+  // A pool that an earlier release has reported as Ready keeps that condition.
+  const becomesReady = isReady(status) && (!isReady(pool.status) || pool.status?.trial?.first === true)
   const claimsSuccess = outcome === 'Complete' || (number !== 1 && has('UpgradeComplete'))
   return [
     claimsSuccess && !hasWorked && `Result: the upgrade to ${template} is complete before its template has worked`,
@@ -35,6 +41,11 @@ export function resultViolations({ pool, instances }: PoolObserved, status: Pool
       status.workingSpecHash === specHash &&
       !hasBadGate(pool.spec) &&
       'Result: a template that works has failed',
+    becomesReady &&
+      status.workingSpecHash === undefined &&
+      outcome !== 'Untried' &&
+      'Result: a pool is Ready before any template has worked',
+    outcome === 'Failed' && !isStalled && !isDeleting(pool) && 'Result: a failed revision is not Stalled',
     status.pin !== undefined &&
       pool.metadata.deletionTimestamp === undefined &&
       !isStalled &&
@@ -103,6 +114,7 @@ export function encodeRevisions(
     stored(revisions.findLast(({ worked }) => worked)?.template),
     ageOf(trial?.unstartedSince, now),
     Boolean(trial?.failure),
+    Boolean(trial?.workload),
     // Whether a write of the history to the Secrets is still to come.
     templates.every((secret) => {
       const digest = secret.metadata.name.split('-').at(-1) ?? ''

@@ -128,7 +128,7 @@ function probed(world: World): World {
   for (const { metadata, status } of world.instances) {
     const uid = metadata.uid ?? ''
     const healthy = world.clusters.get(uid)?.state === 'running' && status?.healthFailures === 0
-    if (status?.phase !== 'Ready' || !healthy) continue
+    if ((status?.phase !== 'Ready' && status?.phase !== 'Leased') || !healthy) continue
     const at = world.now
     next = withEvidence(next, uid, (before) => ({ ...before, probe: { healthy: true, failuresInARow: 0, at } }))
     next = remember(next, { probes: new Map(next.memory.probes).set(uid, { healthy: true, at }) })

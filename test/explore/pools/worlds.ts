@@ -130,6 +130,7 @@ export const WORLDS: readonly WorldConfig[] = [
     lagging: ['instances'],
     deletes: ['instance'],
   },
+  { name: 'sick-and-leased', spec: { size: 1 }, budget: { claims: 1, sickness: 1, releases: 1 } },
   { name: 'claims-and-crashes', spec: { size: 1 }, budget: { claims: 2, crashes: 1 } },
   { name: 'claims-and-lost-answers', spec: { size: 1 }, budget: { claims: 2, lostAnswers: 1 } },
   { name: 'claims-and-lag', spec: { size: 1 }, budget: { claims: 2, lags: 1 }, lagging: ['instances', 'leases'] },

@@ -44,8 +44,8 @@ describe('a settled pool', () => {
     await pass(world, 600, 5)
     expect(client.writes.slice(before.writes).map(describeWrite)).toEqual([])
     expect(client.reads.slice(before.reads)).toEqual([])
-    // Three members, twice a minute.
-    expect(probes(world) - before.probes).toBe(60)
+    // Three Ready members and a leased one, twice a minute.
+    expect(probes(world) - before.probes).toBe(80)
   })
 })
 

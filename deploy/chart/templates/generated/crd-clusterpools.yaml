@@ -1859,10 +1859,38 @@ spec:
                   description: Set while no member of the current template has become Ready with its addons started.
                   type: object
                   properties:
+                    first:
+                      description: Whether no template of the pool has worked yet. A pool from an earlier release of Kobe lacks this field.
+                      type: boolean
                     unstartedSince:
                       description: When Kobe first saw that the template's addons had not started.
                       format: date-time
                       type: string
+                    workload:
+                      description: A workload of an addon that was seen to fail. It stays here when jobs take the members.
+                      type: object
+                      properties:
+                        workload:
+                          description: Kind, namespace and name of the workload, such as `Deployment shop/web`.
+                          minLength: 1
+                          type: string
+                        addon:
+                          description: The addon that installed it.
+                          minLength: 1
+                          type: string
+                        pod:
+                          description: A pod that is not ready.
+                          minLength: 1
+                          type: string
+                        reason:
+                          description: Why the pod is not ready, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.
+                          minLength: 1
+                          type: string
+                        message:
+                          description: Human-readable cause.
+                          type: string
+                      required:
+                        - workload
                     failure:
                       description: Why the template counts as failed.
                       type: string

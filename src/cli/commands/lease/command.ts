@@ -2,7 +2,7 @@ import type { KobeApi, LeaseDetail, LeaseSummary } from '../../../client/api.ts'
 import { releaseLease } from '../../../client/end-lease.ts'
 import { KobeError } from '../../../client/errors.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../../client/keep-alive.ts'
-import { requestLease } from '../../../client/lease-cluster.ts'
+import { requestLease } from '../../../client/request-lease.ts'
 import { countDown } from '../../../client/retry.ts'
 import { adviceAfterTimeout, type UsableLease, waitForLease } from '../../../client/wait-for-lease.ts'
 import {

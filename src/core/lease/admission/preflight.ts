@@ -48,7 +48,7 @@ export function checkPool(preflight: Preflight): ClusterPool | LeaseRefusal {
   return (
     cannotFork(preflight, pool) ??
     noneIsFresh(request, pool) ??
-    cannotServe(pool, now) ??
+    (awaitsAttempt(request, pool, now) ? undefined : cannotServe(pool, now)) ??
     ttlTooShort(request, pool) ??
     pool
   )
@@ -87,6 +87,10 @@ export function poolNotFound(name: string, usable: readonly string[], field = 'p
     field,
   }
 }
+
+/** Reports whether the caller will still be waiting when the pool next tries to create a member. */
+const awaitsAttempt = ({ waitSeconds = 0 }: LeaseRequest, { status }: ClusterPool, now: number): boolean =>
+  waitSeconds > 0 && (parseTimestamp(status?.nextAttemptAt) ?? now) < now + waitSeconds * 1000
 
 function cannotServe(pool: ClusterPool, now: number): LeaseRefusal | undefined {
   const { status } = pool

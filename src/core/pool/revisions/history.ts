@@ -140,6 +140,13 @@ export function stallOf({ status }: ClusterPool): Condition | undefined {
   return stalled?.status === 'True' && stalled.reason !== Reason.Pinned ? stalled : undefined
 }
 
+export const isFailedRevision = (reason: string | undefined): boolean =>
+  reason === Reason.UpgradeFailed || reason === Reason.TemplateFailed
+
+/** Reports whether another template could end a stall with this reason. */
+export const isStallOfTemplate = (reason: string): boolean =>
+  reason !== Reason.CrdOutdated && reason !== Reason.FloorNeverSatisfied && reason !== Reason.RecyclingStuck
+
 export function describePause(pool: string, { pause, revision }: History): string | undefined {
   if (pause === undefined) return undefined
   const waiting = revision === pause.revision ? 'edits wait' : `revision ${revision} waits`

@@ -3,6 +3,7 @@
 import { isDeleting } from '../../../api/resource.ts'
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Note } from '../../plan.ts'
+import { describeAddon } from '../addon-workloads.ts'
 import type { PartialPlan, PoolFacts } from '../facts.ts'
 import { ceilingField } from '../resolve-options.ts'
 import { placesTaken } from '../snapshots/room.ts'
@@ -19,12 +20,27 @@ export function withUndo(message: string, { trial, observed, history }: PoolFact
     : `${message}; ${undoAdvice(observed.pool.metadata.name, trial.undoTo, history)}`
 }
 
-export function failedUpgrade(facts: PoolFacts): Note | undefined {
+/** Reports that the current revision has failed, whether it is an upgrade or the pool's first template. */
+export function failedRevision(facts: PoolFacts): Note | undefined {
   const { trial, history, observed } = facts
-  if (!trial?.isUpgrade || trial.failure === undefined) return undefined
+  if (trial?.failure === undefined) return undefined
   if (observed.specHash.state !== 'known' || isDeleting(observed.pool)) return undefined
   const message = withUndo(`revision ${history.revision} has failed: ${trial.failure}`, facts)
-  return { reason: Reason.UpgradeFailed, message, level: 'Warning' }
+  return { reason: trial.isUpgrade ? Reason.UpgradeFailed : Reason.TemplateFailed, message, level: 'Warning' }
+}
+
+/**
+ * Reports that no template of the pool has worked yet, which keeps GitOps tools from reporting a new pool as deployed.
+ * A pool that has no reason to try its template is not held.
+ */
+export function unprovenPool(facts: PoolFacts): Note | undefined {
+  const { trial } = facts
+  const failed = trial?.first || !trial?.isUpgrade ? failedRevision(facts) : undefined
+  if (failed !== undefined || !trial?.first || trial.isUntried) return failed
+  const message = trial.workload
+    ? describeAddon(trial.workload)
+    : 'no member has been Ready with its addons started yet'
+  return { reason: Reason.TemplateUnproven, message, level: 'Info' }
 }
 
 export function pausedPool({ observed, history }: PoolFacts): Note | undefined {

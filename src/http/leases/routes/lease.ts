@@ -9,6 +9,7 @@ import type { JobResult } from '../../../api/v1alpha1/pool-revisions.ts'
 import { JOB_RESULTS } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerOf } from '../../../core/access/owner.ts'
+import { leaseNameOf } from '../../../core/lease/admission/decide.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { isActive, isPending, phaseOf } from '../../../core/lease/lease-state.ts'
@@ -18,7 +19,7 @@ import { routeSchemas } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { longPoll, waitMs } from '../../server/wait.ts'
 import { leaseAnswer } from '../lease-answer.ts'
-import { durationField } from '../lease-request.ts'
+import { durationField, keyHash } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { waitingOf } from '../lease-view.ts'
@@ -96,6 +97,15 @@ const RELEASE_SCHEMA = leaseRoute('releaseLease', {
   response: { 204: { type: 'null', description: 'Released.' } },
   errors: ['leases_forbidden', 'fork_pending', 'conflict_retryable', 'invalid_request'],
 })
+const KeyParams = Type.Object({ key: text('The idempotency key of your request.') })
+const RELEASE_BY_KEY_SCHEMA = leaseRoute('releaseLeaseByKey', {
+  summary: 'Release the lease of a request',
+  description:
+    'Releases the lease that your request with this idempotency key has created. Use it when you give up on a request whose response never arrived.',
+  params: KeyParams,
+  response: { 204: { type: 'null', description: 'Released.' } },
+  errors: ['fork_pending', 'conflict_retryable'],
+})
 const HEARTBEAT_SCHEMA = leaseRoute('heartbeatLease', {
   summary: 'Send a heartbeat',
   description: 'Resets `idle_timeout`, as using the cluster does. Does not change the expiry.',
@@ -132,6 +142,16 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
     await releaseLease(services, request)
     return reply.status(204).send()
   })
+  app.delete<{ Params: Static<typeof KeyParams> }>(
+    '/v1/lease-requests/:key',
+    { ...options, schema: RELEASE_BY_KEY_SCHEMA },
+    async (request, reply) => {
+      const principal = sessions.principalOf(request)
+      const id = leaseNameOf(keyHash(principal, request.params.key))
+      await releaseOwn(services, request, await ownLease(store, principal, id))
+      return reply.status(204).send()
+    },
+  )
   app.post<{ Params: Params }>(
     '/v1/leases/:id/heartbeat',
     { ...options, schema: HEARTBEAT_SCHEMA },
@@ -201,16 +221,22 @@ async function refuseWhileForking({ store }: LeaseServices, source: ClusterLease
   throw new ApiError('fork_pending', { detail })
 }
 
+async function releaseOwn(
+  services: LeaseServices,
+  request: FastifyRequest,
+  lease: ClusterLease,
+  job?: JobResult,
+): Promise<void> {
+  if (isActive(lease)) await refuseWhileForking(services, lease)
+  await services.writes.release(lease, { job })
+  if (isActive(lease)) auditCall(services, request, 'lease.release', leaseAuditFields(lease))
+}
+
 async function releaseLease(services: LeaseServices, request: FastifyRequest<ReleaseRoute>): Promise<void> {
   const { sessions, store, writes } = services
   const principal = sessions.principalOf(request)
   const lease = await releasableLease(store, principal, request.params.id)
-  if (isOwn(lease, principal)) {
-    if (isActive(lease)) await refuseWhileForking(services, lease)
-    await writes.release(lease, { job: request.query.job })
-    if (isActive(lease)) auditCall(services, request, 'lease.release', leaseAuditFields(lease))
-    return
-  }
+  if (isOwn(lease, principal)) return await releaseOwn(services, request, lease, request.query.job)
   const { reason } = request.query
   const by = `ended by administrator ${principal.identity} (policy ${principal.policyName})`
   await writes.release(lease, { revocation: reason ? `${by}: ${reason}` : by })

@@ -167,6 +167,8 @@ describe('POST /v1/leases', () => {
       headers: { 'retry-after': '30' },
     })
     expect((await post({ profile: 'limping' })).status).toBe(202)
+    const waiting = async (seconds: number) => (await post({ profile: 'broken', wait_seconds: seconds })).status
+    expect([await waiting(60), await waiting(120)]).toEqual([503, 202])
   })
 })
 
@@ -353,5 +355,17 @@ describe('GET /v1/leases', () => {
   it('shows a lease that was created a moment ago', async () => {
     const { body } = await post({ profile: 'ci-small' })
     expect((await world.call('GET', '/v1/leases')).body.map((lease: { id: string }) => lease.id)).toEqual([body.id])
+  })
+})
+
+describe('DELETE /v1/lease-requests/{key}', () => {
+  it('releases the lease that the key made, and no other', async () => {
+    const { body: lost } = await post({ profile: 'ci-small', idempotencyKey: 'job/7' })
+    const { body: other } = await post({ profile: 'ci-small', idempotencyKey: 'job/8' })
+    const release = async (key: string) =>
+      (await world.call('DELETE', `/v1/lease-requests/${encodeURIComponent(key)}`)).status
+    expect([await release('job/7'), await release('job/9')]).toEqual([204, 404])
+    const phaseOf = async ({ id }: { id: string }) => (await world.call('GET', `/v1/leases/${id}`)).body.phase
+    expect([await phaseOf(lost), await phaseOf(other)]).toEqual(['Released', 'Pending'])
   })
 })
