@@ -16,22 +16,13 @@ import {
   withRules,
 } from '../field.ts'
 import { WORKLOAD_SELECTOR } from './health-check.ts'
+import { WINDOW_FIELDS } from './weekly-window.ts'
 
-export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const
 export const POLICY_MODES = ['Manual', 'Automatic'] as const
 export const FLEET_STATES = ['Healthy', 'Starting', 'Rolling', 'Unhealthy', 'Unknown'] as const
 export const MAX_LISTED_FREEZES = 16
 
-const TIME_OF_DAY = { pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', maxLength: 5 }
-
-const WindowSchema = object('A weekly maintenance window, in local time.', {
-  days: optional(
-    list('The days on which it opens. Default: every day.', choice(WEEKDAYS, 'Weekday.'), { minItems: 1, maxItems: 7 }),
-  ),
-  start: text('Opening time, `HH:MM`.', TIME_OF_DAY),
-  end: text('Closing time, `HH:MM`. If it is not after `start`, the window closes on the next day.', TIME_OF_DAY),
-  timeZone: optional(name('IANA time zone, such as `Europe/Berlin`. Default: UTC.', { maxLength: 64 })),
-})
+const WindowSchema = object('A weekly maintenance window, in local time.', WINDOW_FIELDS)
 
 const ExceptionSchema = withRules(
   object('A period without maintenance.', {
@@ -196,5 +187,4 @@ export const PolicyStatusSchema = object('The state of automatic updates and res
 
 export type FleetState = (typeof FLEET_STATES)[number]
 export type RotationPolicy = Static<typeof PolicySchema>
-export type MaintenanceWindow = Static<typeof WindowSchema>
 export type PolicyStatus = Static<typeof PolicyStatusSchema>

@@ -1,5 +1,6 @@
 /** An oracle for maintenance windows that reads the local clock and shares no arithmetic with the product. */
-import { type RotationPolicy, WEEKDAYS } from '../../../src/api/v1alpha1/rotation-policy.ts'
+import { WEEKDAYS } from '../../../src/api/v1alpha1/weekly-window.ts'
+import type { RotationPolicy } from '../../../src/api/v1alpha1/rotation-policy.ts'
 
 export function isOpenOnWallClock({ windows = [], exceptions = [] }: RotationPolicy, at: number): boolean {
   if (exceptions.some(({ start, end }) => Date.parse(start) <= at && at < Date.parse(end))) return false

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { isOpenOnWallClock } from '../../../../test/support/checks/wall-clock.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { MaintenanceWindow, RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
+import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
+import type { WeeklyWindow } from '../../../api/v1alpha1/weekly-window.ts'
 import { describeOpening, earliestStart } from './windows.ts'
 
 const MINUTE = 60_000
@@ -12,7 +13,7 @@ function next(policy: RotationPolicy, now: string, minutes = 30): string {
   return start === Date.parse(now) ? 'now' : formatTimestamp(start)
 }
 
-const berlin = (start: string, end: string, day: 'Sat' | 'Sun' = 'Sun'): MaintenanceWindow => ({
+const berlin = (start: string, end: string, day: 'Sat' | 'Sun' = 'Sun'): WeeklyWindow => ({
   days: [day],
   start,
   end,

@@ -1,16 +1,13 @@
-/**
- * Evaluates maintenance windows. A window opens when the local clock first reaches its start and closes when it first
- * reaches its end, so it opens once a day even if daylight saving time repeats an hour. An hour that daylight saving
- * time skips is not part of any window. Windows that touch or overlap are merged.
- */
+/** Evaluates maintenance windows. Windows that touch or overlap are merged. */
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { type MaintenanceWindow, type RotationPolicy, WEEKDAYS } from '../../../api/v1alpha1/rotation-policy.ts'
+import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
 import { DAY_MS } from '../../../base/day.ts'
+import { occurrences, union } from '../../weekly/occurrences.ts'
+import { type Interval, isTimeZone, localTime } from '../../weekly/time-zone.ts'
 import type { Problem } from '../state/problem.ts'
 import { nodeTimeoutMs } from '../state/run-facts.ts'
-import { type Interval, isTimeZone, localTime, offsetIntervals } from './time-zone.ts'
 
 /** The reason why automatic work may not start. */
 export interface Hold extends Problem {
@@ -95,37 +92,4 @@ function betweenExceptions(policy: RotationPolicy, now: number): Interval[] {
 function openIntervals({ windows = [] }: RotationPolicy, range: Interval): Interval[] {
   if (windows.length === 0) return [range]
   return union(windows.flatMap((window) => occurrences(window, range)))
-}
-
-const timeOfDayMs = (text: string): number => (Number(text.slice(0, 2)) * 60 + Number(text.slice(3))) * 60_000
-
-function occurrences(window: MaintenanceWindow, { start, end }: Interval): Interval[] {
-  const opens = timeOfDayMs(window.start)
-  const length = (timeOfDayMs(window.end) - opens + DAY_MS) % DAY_MS || DAY_MS
-  // The search starts two days early, to include a window that opened yesterday in any time zone.
-  const margin = 2 * DAY_MS
-  const pieces = offsetIntervals(window.timeZone ?? 'UTC', { start: start - margin, end })
-  const firstReached = (local: number): number => {
-    const piece = pieces.find((one) => local < one.end + one.offsetMs)
-    return piece === undefined ? end : Math.max(start, piece.start, local - piece.offsetMs)
-  }
-  const intervals: Interval[] = []
-  for (let day = Math.floor((start - margin) / DAY_MS); day * DAY_MS < end + DAY_MS; day += 1) {
-    // Day 0 of the epoch was a Thursday.
-    if (window.days?.some((name) => name === WEEKDAYS[(day + 3) % 7]) === false) continue
-    const opening = day * DAY_MS + opens
-    intervals.push({ start: firstReached(opening), end: firstReached(opening + length) })
-  }
-  return intervals
-}
-
-/** Returns the intervals sorted and merged, without the empty ones. */
-function union(intervals: readonly Interval[]): Interval[] {
-  const merged: { start: number; end: number }[] = []
-  for (const { start, end } of intervals.filter((one) => one.start < one.end).sort((a, b) => a.start - b.start)) {
-    const last = merged.at(-1)
-    if (last !== undefined && start <= last.end) last.end = Math.max(last.end, end)
-    else merged.push({ start, end })
-  }
-  return merged
 }

@@ -1,5 +1,5 @@
 /** Looks up the UTC offsets of IANA time zones in the runtime's time zone database. */
-import { DAY_MS } from '../../../base/day.ts'
+import { DAY_MS } from '../../base/day.ts'
 
 /** A period of time in epoch milliseconds. `end` is exclusive. */
 export interface Interval {
