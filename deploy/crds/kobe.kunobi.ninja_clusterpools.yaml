@@ -44,7 +44,7 @@ spec:
                   type: integer
                   default: 3
                 maxClusters:
-                  description: "Maximum number of members of a fixed-size pool, including those that are leased or being destroyed. Default: `size` + 10. Ignored when `scaling` is set."
+                  description: "Maximum number of members of a fixed-size pool, including those that are leased or being destroyed. Default: `size` + 10, or 10 more than the size that `schedule` has put in force. Ignored when `scaling` is set."
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1367,6 +1367,57 @@ spec:
                             - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
                               message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                       default: {}
+                schedule:
+                  description: Weekly windows in which the pool keeps another number of members Ready. Kobe begins to fill the pool early enough for them to be Ready when a window opens. Where windows overlap, the largest size applies.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 32
+                  type: array
+                  items:
+                    description: A weekly window, in local time.
+                    type: object
+                    properties:
+                      days:
+                        description: "The days on which it opens. Default: every day."
+                        x-kubernetes-list-type: atomic
+                        minItems: 1
+                        maxItems: 7
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - Mon
+                            - Tue
+                            - Wed
+                            - Thu
+                            - Fri
+                            - Sat
+                            - Sun
+                          description: Weekday.
+                      start:
+                        description: Opening time, `HH:MM`.
+                        pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                        maxLength: 5
+                        type: string
+                      end:
+                        description: Closing time, `HH:MM`. If it is not after `start`, the window closes on the next day.
+                        pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                        maxLength: 5
+                        type: string
+                      timeZone:
+                        description: "IANA time zone, such as `Europe/Berlin`. Default: UTC."
+                        minLength: 1
+                        maxLength: 64
+                        type: string
+                      size:
+                        description: Number of members to keep Ready during the window, in place of `size` or `scaling.minReady`.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                    required:
+                      - start
+                      - end
+                      - size
                 queueTimeout:
                   description: "How long a lease may wait in the queue of a fixed-size pool. Default: no limit."
                   maxLength: 64
@@ -1407,7 +1458,7 @@ spec:
                       type: integer
                       default: 1
                     minReadyDuringUpgrade:
-                      description: "Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`."
+                      description: "Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`. With a `schedule`, the size in force is both the default and the upper limit."
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1579,6 +1630,44 @@ spec:
                   default: 0
                 warmTarget:
                   description: Members that should be Ready or Creating, including the extra members for an upgrade and for queued leases.
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                  type: integer
+                schedule:
+                  description: The size that `spec.schedule` has put in force, and its next change.
+                  type: object
+                  properties:
+                    size:
+                      description: Members that the pool keeps Ready now. It rises before a window opens.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    nextSize:
+                      description: The size after the next change.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    nextChangeAt:
+                      description: When the size changes next. Absent if it never does.
+                      format: date-time
+                      type: string
+                    fillingFor:
+                      description: "Set while the pool fills ahead of a window: when that window opens."
+                      format: date-time
+                      type: string
+                    startSeconds:
+                      description: How long the slowest of the latest members took to become Ready. It decides how early the pool fills.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                  required:
+                    - size
+                overriddenSize:
+                  description: The value of `spec.size` when `spec.scaling` began to override it. Kobe warns while the two differ.
                   format: int32
                   minimum: 0
                   maximum: 2147483647

@@ -70,3 +70,12 @@ export function describeSuggestion(
     effect: `Predicted: ${shareAtOnce(predicted)} served at once, ${plural(predicted.timedOut, 'timeout')}, a longest wait of ${seconds(predicted.waitSeconds.longest)}, and ${plural(predicted.idleHours, 'idle member hour')} (now ${usage.idleHours}).`,
   }
 }
+
+/** Describes the size that a schedule has put in force, such as `2 warm, and 10 from 07:55`. `timeOf` formats a timestamp. */
+export function describeSize(
+  { size, nextSize, nextChangeAt, fillingFor }: NonNullable<Answer<'getPool'>['schedule']>,
+  timeOf: (at: string) => string,
+): string {
+  const early = fillingFor === undefined ? '' : ` for the window at ${timeOf(fillingFor)}`
+  return `${size} warm${early}${nextChangeAt === undefined ? '' : `, and ${nextSize} from ${timeOf(nextChangeAt)}`}`
+}

@@ -10,6 +10,7 @@ import {
   HealthCheckSchema,
   ReadinessGatesSchema,
   ScalingSchema,
+  ScheduleSchema,
   SnapshotSchema,
   UpgradePolicySchema,
 } from './pool-policy.ts'
@@ -19,18 +20,27 @@ export type { Backend } from './backend.ts'
 export type { ClusterTemplate, Resources } from './cluster-template.ts'
 
 export type { FailureBackoff } from './pool-policy.ts'
-export type { CreationFailure, PoolStatus, SnapshotStatus, SpecHashSources, UpgradeStatus } from './pool-status.ts'
+export type {
+  CreationFailure,
+  PoolStatus,
+  ScheduleStatus,
+  SnapshotStatus,
+  SpecHashSources,
+  UpgradeStatus,
+} from './pool-status.ts'
 
 const PoolTemplateSchema: typeof ClusterTemplateSchema = {
   ...ClusterTemplateSchema,
   description: `${ClusterTemplateSchema.description} Under \`kobe up\`, \`version\` defaults to the one that embedded members serve.`,
 }
 
+export const DEFAULT_POOL_SIZE = 3
+
 const PoolSpecSchema = object('Desired state of the pool.', {
-  size: defaulted(count('Number of members to keep Ready. Ignored when `scaling` is set.'), 3),
+  size: defaulted(count('Number of members to keep Ready. Ignored when `scaling` is set.'), DEFAULT_POOL_SIZE),
   maxClusters: optional(
     count(
-      'Maximum number of members of a fixed-size pool, including those that are leased or being destroyed. Default: `size` + 10. Ignored when `scaling` is set.',
+      'Maximum number of members of a fixed-size pool, including those that are leased or being destroyed. Default: `size` + 10, or 10 more than the size that `schedule` has put in force. Ignored when `scaling` is set.',
     ),
   ),
   ttl: defaulted(duration('Default lease duration.'), '2h'),
@@ -45,6 +55,7 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   healthCheck: defaulted(HealthCheckSchema, {}),
   readinessGates: defaulted(ReadinessGatesSchema, []),
   scaling: optional(ScalingSchema),
+  schedule: optional(ScheduleSchema),
   queueTimeout: optional(duration('How long a lease may wait in the queue of a fixed-size pool. Default: no limit.')),
   creatingTimeout: optional(
     duration('How long a member of a fixed-size pool may take to become Ready before it is replaced. Default: `10m`.'),

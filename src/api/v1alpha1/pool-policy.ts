@@ -1,7 +1,9 @@
 /** Defines the fields of a ClusterPool for scaling, readiness gates, health probes, upgrades, diagnostics and snapshots. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, count, defaulted, duration, flag, list, name, object, optional, withRules } from '../field.ts'
 import { MAX_REVISIONS } from './pool-revisions.ts'
+import { WINDOW_FIELDS } from './weekly-window.ts'
 
 /**
  * The levels of what a member can run, from least to most: only an API server, workloads that become Ready but may be
@@ -108,6 +110,15 @@ export const ScalingSchema = object('Sizes the pool by demand. When set, `size` 
   failureBackoff: defaulted(FailureBackoffSchema, {}),
 })
 
+export const ScheduleSchema = list(
+  'Weekly windows in which the pool keeps another number of members Ready. Kobe begins to fill the pool early enough for them to be Ready when a window opens. Where windows overlap, the largest size applies.',
+  object('A weekly window, in local time.', {
+    ...WINDOW_FIELDS,
+    size: count('Number of members to keep Ready during the window, in place of `size` or `scaling.minReady`.'),
+  }),
+  { maxItems: 32 },
+)
+
 export const UpgradePolicySchema = object('How members are replaced when the template of the pool changes.', {
   maxRecycling: defaulted(
     count(
@@ -118,7 +129,7 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
   maxSurge: defaulted(count('How many extra members the pool may create while it replaces outdated members.'), 1),
   minReadyDuringUpgrade: optional(
     count(
-      'Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`.',
+      'Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`. With a `schedule`, the size in force is both the default and the upper limit.',
     ),
   ),
   fallback: optional(

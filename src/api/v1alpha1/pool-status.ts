@@ -96,6 +96,16 @@ const SnapshotStatusSchema = object('The snapshot that members are restored from
   ),
 })
 
+const ScheduleStatusSchema = object('The size that `spec.schedule` has put in force, and its next change.', {
+  size: count('Members that the pool keeps Ready now. It rises before a window opens.'),
+  nextSize: optional(count('The size after the next change.')),
+  nextChangeAt: optional(timestamp('When the size changes next. Absent if it never does.')),
+  fillingFor: optional(timestamp('Set while the pool fills ahead of a window: when that window opens.')),
+  startSeconds: optional(
+    count('How long the slowest of the latest members took to become Ready. It decides how early the pool fills.'),
+  ),
+})
+
 export const PoolStatusSchema = object('Observed state of the pool.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: optional(choice(POOL_PHASES, 'Summary of the state, for display.')),
@@ -113,6 +123,10 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
     count(
       'Members that should be Ready or Creating, including the extra members for an upgrade and for queued leases.',
     ),
+  ),
+  schedule: optional(ScheduleStatusSchema),
+  overriddenSize: optional(
+    count('The value of `spec.size` when `spec.scaling` began to override it. Kobe warns while the two differ.'),
   ),
   drifted: defaulted(count('Outdated members, which were built from an older template, including leased ones.'), 0),
   currentSpecHash: optional(text('The spec hash: a digest of everything that new members are built from.', SPEC_HASH)),
@@ -171,6 +185,7 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
 })
 
 export type PoolStatus = Static<typeof PoolStatusSchema>
+export type ScheduleStatus = Static<typeof ScheduleStatusSchema>
 export type SnapshotStatus = Static<typeof SnapshotStatusSchema>
 export type UpgradeStatus = Static<typeof UpgradeStatusSchema>
 export type CreationFailure = Static<typeof CreationFailureSchema>

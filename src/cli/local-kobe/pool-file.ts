@@ -23,7 +23,7 @@ type Fields = Readonly<Record<string, unknown>>
 interface Placement extends PoolChoice {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
-  /** The sizing fields of the pool's spec. If given, they replace the `size` and `scaling` of the file. */
+  /** The sizing fields of the pool's spec. If given, they replace the `size`, `scaling` and `schedule` of the file. */
   readonly sizing?: Fields
 }
 
@@ -101,7 +101,7 @@ function objectOf(source: ParsedFile, { namespace }: Placement, name?: string): 
 }
 
 function specOf(source: ParsedFile, { storage, checks = {}, sizing, ...choice }: Placement): Fields {
-  const { scaling, ...spec } = mappingAt(source, ['spec'])
+  const { scaling, schedule, ...spec } = mappingAt(source, ['spec'])
   const { type = 'embedded', ...backend } = mappingAt(source, ['spec', 'backend'])
   if (type !== 'embedded')
     throw source.mistake(
@@ -123,7 +123,7 @@ function specOf(source: ParsedFile, { storage, checks = {}, sizing, ...choice }:
   }
   return {
     ...spec,
-    ...(sizing ?? { scaling }),
+    ...(sizing ?? { scaling, schedule }),
     backend: { ...backend, type, embedded },
     cluster: {
       version: embedded.controlPlane === 'upstream' ? DEFAULT_KUBERNETES : EMBEDDED_VERSION,

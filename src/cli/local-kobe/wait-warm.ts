@@ -65,7 +65,7 @@ export function summarize(pool: ClusterPool): PoolSummary {
     name: pool.metadata.name,
     ready: status?.ready ?? 0,
     leased: status?.leased ?? 0,
-    target: spec.scaling === undefined ? (spec.size ?? 3) : (spec.scaling.minReady ?? 1),
+    target: status?.schedule?.size ?? (spec.scaling === undefined ? (spec.size ?? 3) : (spec.scaling.minReady ?? 1)),
     details: [
       detailsOf(pool),
       problem,

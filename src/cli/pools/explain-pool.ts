@@ -5,6 +5,7 @@ import { someOf } from '../../base/some-of.ts'
 import type { Answer } from '../../client/api.ts'
 import {
   describeCause,
+  describeSize,
   describeSuggestion,
   type PoolUsage,
   periodMs,
@@ -46,6 +47,7 @@ function printPool({ output, format }: CommandContext, pool: PoolExplanation, us
   const cause = stalled ?? notice
   output.line(`Pool       ${name}`)
   if (cause !== undefined) output.wrap(stalled ? 'Stalled    ' : 'Notice     ', `${cause.reason}: ${cause.message}`)
+  if (pool.schedule !== undefined) printSchedule(output, pool.schedule)
   printUpgrade(output, members)
   printCauses(output, shownNotes(notes, format === 'wide'), [cause?.reason])
   if (usage !== undefined)
@@ -63,6 +65,14 @@ function printPool({ output, format }: CommandContext, pool: PoolExplanation, us
       ['SOURCE', 'DIGEST', 'MEANING'],
       SOURCES.map(([source, meaning]) => [source, String(pool.sources?.[source] ?? '-'), meaning]),
     )
+}
+
+function printSchedule(output: Output, schedule: NonNullable<PoolExplanation['schedule']>): void {
+  output.wrap(
+    'Size       ',
+    describeSize(schedule, (at) => clockTime(at, Date.now())),
+  )
+  for (const window of schedule.windows) output.wrap('Schedule   ', window)
 }
 
 function printUpgrade(output: Output, members: readonly MemberExplanation[]): void {

@@ -1507,6 +1507,33 @@ export interface Operations {
        */
       paused?: string
       /**
+       * The pool's schedule; absent if it has none.
+       */
+      schedule?: {
+        /**
+         * One line for each window, and one for the other times.
+         *
+         * Items: A size, and when it applies.
+         */
+        windows: string[]
+        /**
+         * Members kept Ready now. It rises before a window opens.
+         */
+        size: number
+        /**
+         * The size after the next change.
+         */
+        nextSize?: number
+        /**
+         * When the size changes next (RFC 3339).
+         */
+        nextChangeAt?: string
+        /**
+         * Set while the pool fills ahead of a window: when that window opens (RFC 3339).
+         */
+        fillingFor?: string
+      }
+      /**
        * The pool's configuration.
        */
       policy: {
@@ -1519,7 +1546,7 @@ export interface Operations {
          */
         ttl: string
         /**
-         * Members kept Ready.
+         * Members kept Ready now.
          */
         warmTarget: number
         /**
@@ -1679,6 +1706,33 @@ export interface Operations {
        */
       paused?: string
       /**
+       * The pool's schedule; absent if it has none.
+       */
+      schedule?: {
+        /**
+         * One line for each window, and one for the other times.
+         *
+         * Items: A size, and when it applies.
+         */
+        windows: string[]
+        /**
+         * Members kept Ready now. It rises before a window opens.
+         */
+        size: number
+        /**
+         * The size after the next change.
+         */
+        nextSize?: number
+        /**
+         * When the size changes next (RFC 3339).
+         */
+        nextChangeAt?: string
+        /**
+         * Set while the pool fills ahead of a window: when that window opens (RFC 3339).
+         */
+        fillingFor?: string
+      }
+      /**
        * The pool's configuration.
        */
       policy: {
@@ -1691,7 +1745,7 @@ export interface Operations {
          */
         ttl: string
         /**
-         * Members kept Ready.
+         * Members kept Ready now.
          */
         warmTarget: number
         /**
@@ -1776,6 +1830,33 @@ export interface Operations {
          * The cause, and what to do.
          */
         message: string
+      }
+      /**
+       * The pool's schedule; absent if it has none.
+       */
+      schedule?: {
+        /**
+         * One line for each window, and one for the other times.
+         *
+         * Items: A size, and when it applies.
+         */
+        windows: string[]
+        /**
+         * Members kept Ready now. It rises before a window opens.
+         */
+        size: number
+        /**
+         * The size after the next change.
+         */
+        nextSize?: number
+        /**
+         * When the size changes next (RFC 3339).
+         */
+        nextChangeAt?: string
+        /**
+         * Set while the pool fills ahead of a window: when that window opens (RFC 3339).
+         */
+        fillingFor?: string
       }
       /**
        * Why the pool cannot progress by itself; absent while it can.
@@ -12465,6 +12546,33 @@ export interface Operations {
          */
         paused?: string
         /**
+         * The pool's schedule; absent if it has none.
+         */
+        schedule?: {
+          /**
+           * One line for each window, and one for the other times.
+           *
+           * Items: A size, and when it applies.
+           */
+          windows: string[]
+          /**
+           * Members kept Ready now. It rises before a window opens.
+           */
+          size: number
+          /**
+           * The size after the next change.
+           */
+          nextSize?: number
+          /**
+           * When the size changes next (RFC 3339).
+           */
+          nextChangeAt?: string
+          /**
+           * Set while the pool fills ahead of a window: when that window opens (RFC 3339).
+           */
+          fillingFor?: string
+        }
+        /**
          * The pool's configuration.
          */
         policy: {
@@ -12477,7 +12585,7 @@ export interface Operations {
            */
           ttl: string
           /**
-           * Members kept Ready.
+           * Members kept Ready now.
            */
           warmTarget: number
           /**

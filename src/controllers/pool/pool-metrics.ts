@@ -10,12 +10,12 @@ import type { PoolAction } from '../../core/pool/action.ts'
 import { failingWorkload } from '../../core/pool/addon-notice.ts'
 import { gatherFacts } from '../../core/pool/gather-facts.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
-import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import { optionsInForce } from '../../core/pool/resolve-options.ts'
 import type { OperatorMetrics } from '../metrics.ts'
 
 export function observePoolMetrics(metrics: OperatorMetrics, pool: ClusterPool, status: PoolStatus): void {
   const profile = pool.metadata.name
-  const options = resolvePoolOptions(pool.spec, 1)
+  const options = optionsInForce({ ...pool, status })
   const sizes = {
     desired: options.warm,
     min: options.warm,

@@ -8,7 +8,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Backend } from '../../backends/backend.ts'
 import { limitingSetting, type SizeSetting } from '../../core/pool/limiting-setting.ts'
-import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import { optionsInForce } from '../../core/pool/resolve-options.ts'
 import {
   entryId,
   type LeaseEntry,
@@ -145,12 +145,13 @@ export class UsageLog {
     this.#changed(pool, seen)
   }
 
-  #settingAt({ spec, status }: ClusterPool, place: number): SizeSetting {
+  #settingAt(pool: ClusterPool, place: number): SizeSetting {
+    const { spec, status } = pool
     const creates = this.#deps.backends.get(spec.backend.type)?.capabilities(spec.backend).maxConcurrentCreates ?? 1
     // Ready members are counted as in use too, because the status may still show a member as Ready that an earlier
     // lease in the queue has taken.
     const { leased = 0, quarantined = 0, ready = 0 } = status ?? {}
-    return limitingSetting(resolvePoolOptions(spec, creates), place, leased + quarantined + ready)
+    return limitingSetting(optionsInForce(pool, creates), place, leased + quarantined + ready)
   }
 
   #seeMember(instance: ClusterInstance, isDeleted: boolean): void {

@@ -8,7 +8,7 @@ import { memoize } from '../../base/memoize.ts'
 import { plural } from '../../base/plural.ts'
 import { sizeFields } from '../pool/limiting-setting.ts'
 import { type Bucket, type Member, placesOf } from '../pool/member.ts'
-import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
+import { ceilingField, optionsInForce, type PoolOptions } from '../pool/resolve-options.ts'
 import { whyWithdrawn } from '../pool/revisions/history.ts'
 import { acceptsStale } from './candidates.ts'
 import { pausedHash, whyNoneIsFresh } from './current-template.ts'
@@ -44,7 +44,7 @@ export function waitReason(observed: LeaseObserved, members: () => readonly Memb
       reason: Reason.PoolNotFound,
       message: `there is no pool ${lease.spec.poolRef} in namespace ${lease.metadata.namespace}`,
     }
-  const context = { observed, pool, options: resolvePoolOptions(pool.spec, 1), members: members(), now }
+  const context = { observed, pool, options: optionsInForce(pool), members: members(), now }
   for (const rule of RULES) {
     const cause = rule(context)
     if (cause !== undefined) return cause

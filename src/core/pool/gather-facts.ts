@@ -1,4 +1,5 @@
 /** Turns what is observed of a pool into the facts that its rules share. */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
@@ -19,6 +20,7 @@ import { advanceHistory, withFindingsOfPass } from './revisions/record.ts'
 import type { Substitute } from './revisions/serving.ts'
 import { substituteOf } from './revisions/serving.ts'
 import { revisionTrialOf } from './revisions/trial.ts'
+import { scheduleOf } from './schedule.ts'
 import { gatherSnapshots } from './snapshots/gather.ts'
 import { unsupportedParts } from './unsupported.ts'
 
@@ -35,7 +37,8 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   const proof = proofOf(observed, advanced, stored, now)
   const substitute = substituteOf(observed, advanced, proof)
   const history = withFindingsOfPass(advanced, proof, substitute)
-  const options = optionsOf(observed, history, substitute)
+  const schedule = scheduleOf(observed, stored, now)
+  const options = optionsOf(observed, history, substitute, schedule?.size)
   const template = substitute?.template.state === 'usable' ? substitute.template : undefined
   const members = template ? markFallback(stored, observed, template) : stored
   const current = template ? members.filter(({ fallback }) => !fallback) : members
@@ -50,6 +53,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     observed,
     now,
     options,
+    schedule,
     members,
     snapshots: gatherSnapshots(observed, { members, options, now }),
     by,
@@ -78,8 +82,9 @@ function optionsOf(
   { pool, capabilities }: PoolObserved,
   { pause, pin }: History,
   substitute: Substitute | undefined,
+  scheduled: number | undefined,
 ): PoolOptions {
-  const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
+  const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates, scheduled)
   return pause === undefined || (pin !== undefined && substitute === undefined)
     ? options
     : { ...options, maxRecycling: 0 }

@@ -1,6 +1,6 @@
 /** Determines which of a pool's size settings makes a lease wait. */
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
-import { ceilingField, type PoolOptions } from './resolve-options.ts'
+import { ceilingField, hasSchedule, type PoolOptions } from './resolve-options.ts'
 
 export type SizeSetting = 'warm' | 'ceiling' | 'maxConcurrentCreates'
 
@@ -17,9 +17,12 @@ export function limitingSetting(
   return place > maxConcurrentCreates ? 'maxConcurrentCreates' : 'warm'
 }
 
+export const unscheduledSizeField = ({ scaling }: PoolSpec): string =>
+  scaling === undefined ? 'spec.size' : 'spec.scaling.minReady'
+
 /** Returns the path of the spec field behind each setting, for use in messages. */
 export const sizeFields = (spec: PoolSpec): Record<SizeSetting | 'queueTimeoutMs', string> => ({
-  warm: spec.scaling === undefined ? 'spec.size' : 'spec.scaling.minReady',
+  warm: hasSchedule(spec) ? 'spec.schedule' : unscheduledSizeField(spec),
   ceiling: ceilingField(spec),
   maxConcurrentCreates: 'spec.maxConcurrentCreates',
   queueTimeoutMs: spec.scaling === undefined ? 'spec.queueTimeout' : 'spec.scaling.queueTimeout',

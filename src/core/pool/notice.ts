@@ -4,24 +4,23 @@
  * first entry of `CAUSES` that applies is used.
  */
 
-import { parseDuration } from '../../api/duration.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
-import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { plural } from '../../base/plural.ts'
 import type { Note } from '../plan.ts'
-import { addonNotStarted, addonsStarting, ignoredSources } from './addon-notice.ts'
+import { addonNotStarted, addonsStarting } from './addon-notice.ts'
 import type { PartialPlan, PoolFacts } from './facts.ts'
 import { failingFallback, withFallbackState } from './fallback-notice.ts'
-import { limitingSetting, sizeFields } from './limiting-setting.ts'
+import { ignoredSettings } from './ignored-settings.ts'
+import { limitingSetting } from './limiting-setting.ts'
 import { isOfCurrentRevision, type Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
 import { failedRevision, pausedPool, pinnedPool, stalledByPin, untestedGates, withUndo } from './revisions/notices.ts'
 import { inBackoff } from './rules/backoff.ts'
 import { isStaying } from './snapshots/gather.ts'
-import { snapshotNotice, snapshotsIgnored } from './snapshots/report.ts'
+import { snapshotNotice } from './snapshots/report.ts'
 import { stalledByRemovals } from './stuck-removals.ts'
 import { missingCurrent, targetOf } from './target.ts'
 import { whyFloorUnreachable } from './unreachable-floor.ts'
@@ -269,39 +268,4 @@ function atCeiling(facts: PoolFacts): Note | undefined {
   const isFull = by.leased.length > 0 && by.leased.length + by.ready.length >= options.ceiling
   if (!isFull || by.ready.length > options.floor || outdatedReady(facts) === 0) return undefined
   return info(Reason.AtCeiling, `the upgrade waits for room under the pool's limit of ${options.ceiling}; ${remedy}`)
-}
-
-/** Returns a warning about settings that have no effect. They are not rejected, because existing manifests must keep working. */
-export function ignoredSettings({ observed, options }: PoolFacts): Note | undefined {
-  const { spec } = observed.pool
-  const parts = [...(observed.ignoredSettings ?? []), ...snapshotsIgnored(observed)]
-  if (options.warm > options.ceiling) {
-    const warm = sizeFields(spec).warm
-    parts.push(`${warm} is ${options.warm}, but ${ceilingField(spec)} limits the pool to ${options.ceiling}`)
-  }
-  const overridden = (['maxClusters', 'queueTimeout', 'creatingTimeout'] as const).filter(
-    (key) => options.scales && spec[key] !== undefined,
-  )
-  for (const key of overridden) parts.push(`spec.${key} has no effect: use spec.scaling.${key}`)
-  parts.push(...overlongDurations(spec))
-  parts.push(...spec.addons.flatMap(ignoredSources))
-  return parts.length === 0 ? undefined : warning(Reason.SpecIgnored, parts.join('; '))
-}
-
-/** Returns a message for each duration that is too long to be used. The CRD's schema checks only a duration's format, not its length. */
-function overlongDurations({ ttl, queueTimeout, creatingTimeout, cleanupTimeout, scaling }: PoolSpec): string[] {
-  const durations = {
-    ttl,
-    queueTimeout,
-    creatingTimeout,
-    cleanupTimeout,
-    'scaling.scaleDownAfter': scaling?.scaleDownAfter,
-    'scaling.queueTimeout': scaling?.queueTimeout,
-    'scaling.creatingTimeout': scaling?.creatingTimeout,
-    'scaling.failureBackoff.base': scaling?.failureBackoff?.base,
-    'scaling.failureBackoff.max': scaling?.failureBackoff?.max,
-  }
-  return Object.entries(durations)
-    .filter(([, text]) => text !== undefined && parseDuration(text) === undefined)
-    .map(([path]) => `spec.${path} has no effect: a duration is at most 365 days`)
 }

@@ -5,6 +5,7 @@
  * plan.
  */
 
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -23,7 +24,8 @@ import {
 } from './facts.ts'
 import type { FailureAccount } from './failures.ts'
 import { gatherFacts } from './gather-facts.ts'
-import { bootstrapDeadline, ignoredSettings, poolNotice } from './notice.ts'
+import { ignoredSettings } from './ignored-settings.ts'
+import { bootstrapDeadline, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
 import { startingUntil } from './proof.ts'
@@ -74,6 +76,8 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
     ...planned.wakeAt,
     bootstrapDeadline(facts),
     facts.trial?.deadline,
+    parseTimestamp(facts.schedule?.nextChangeAt),
+    parseTimestamp(facts.schedule?.fillingFor),
     ...removalDeadlines(facts),
     ...startDeadlines(facts),
   ])

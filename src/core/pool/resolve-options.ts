@@ -11,9 +11,9 @@ const DEFAULT_CREATING_TIMEOUT_MS = 600_000
 export interface PoolOptions {
   /** True when `spec.scaling` is set; `spec.size` is then ignored. */
   readonly scales: boolean
-  /** The number of members to keep Ready: `scaling.minReady`, or else `size`. */
+  /** The number of members to keep Ready: the size that the schedule has put in force, else `scaling.minReady`, else `size`. */
   readonly warm: number
-  /** The maximum number of members in any state: `scaling.maxClusters`, else `maxClusters`, else size + 10. */
+  /** The maximum number of members in any state: `scaling.maxClusters`, else `maxClusters`, else `warm` + 10. */
   readonly ceiling: number
   /** The number of Ready members that must remain while outdated ones are recycled (`minReadyDuringUpgrade`). It defaults to `warm`. */
   readonly floor: number
@@ -38,23 +38,37 @@ export interface PoolOptions {
 /** A cache of the resolved options of frozen specs, because every waiting lease needs them. */
 const kept = new WeakMap<ClusterPool['spec'], Omit<PoolOptions, 'maxConcurrentCreates'>>()
 
-export function resolvePoolOptions(spec: ClusterPool['spec'], maxConcurrentCreates: number): PoolOptions {
-  const resolved = kept.get(spec) ?? resolveFrom(spec)
+/** `scheduled` is the size that the pool's schedule has put in force. It has no effect on a pool without a schedule. */
+export function resolvePoolOptions(
+  spec: ClusterPool['spec'],
+  maxConcurrentCreates: number,
+  scheduled?: number,
+): PoolOptions {
+  const warm = (hasSchedule(spec) ? scheduled : undefined) ?? unscheduledSize(spec)
+  const known = kept.get(spec)
+  const resolved = known?.warm === warm ? known : resolveFrom(spec, warm)
   if (Object.isFrozen(spec)) kept.set(spec, resolved)
   return { ...resolved, maxConcurrentCreates: Math.max(1, spec.maxConcurrentCreates ?? maxConcurrentCreates) }
 }
 
-export const poolCeiling = (spec: ClusterPool['spec']): number =>
-  spec.scaling?.maxClusters ?? spec.maxClusters ?? spec.size + FIXED_POOL_HEADROOM
+/** Returns the pool's settings with the size that, according to its status, is in force. */
+export const optionsInForce = ({ spec, status }: ClusterPool, maxConcurrentCreates = 1): PoolOptions =>
+  resolvePoolOptions(spec, maxConcurrentCreates, status?.schedule?.size)
 
-function resolveFrom(spec: ClusterPool['spec']): Omit<PoolOptions, 'maxConcurrentCreates'> {
+export const hasSchedule = ({ schedule = [] }: ClusterPool['spec']): boolean => schedule.length > 0
+
+/** Returns the number of members to keep Ready while no window of the schedule is open. */
+export const unscheduledSize = ({ scaling, size }: ClusterPool['spec']): number => scaling?.minReady ?? size
+
+function resolveFrom(spec: ClusterPool['spec'], warm: number): Omit<PoolOptions, 'maxConcurrentCreates'> {
   const { scaling, upgradePolicy } = spec
-  const warm = scaling?.minReady ?? spec.size
+  const floor = upgradePolicy?.minReadyDuringUpgrade ?? warm
   return {
     scales: scaling !== undefined,
     warm,
-    ceiling: poolCeiling(spec),
-    floor: upgradePolicy?.minReadyDuringUpgrade ?? warm,
+    ceiling: scaling?.maxClusters ?? spec.maxClusters ?? warm + FIXED_POOL_HEADROOM,
+    // A floor that suits the day would otherwise stall every upgrade at night.
+    floor: hasSchedule(spec) ? Math.min(floor, warm) : floor,
     maxRecycling: upgradePolicy?.maxRecycling ?? 1,
     maxSurge: warm === 0 ? 0 : (upgradePolicy?.maxSurge ?? 1),
     scaleUpThreshold: scaling?.scaleUpThreshold ?? 0,

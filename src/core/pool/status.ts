@@ -6,6 +6,7 @@ import type { Note } from '../plan.ts'
 import { poolConditions } from './conditions.ts'
 import { highestIndex, type PartialPlan, type PoolFacts } from './facts.ts'
 import { failureStatus } from './failures.ts'
+import { overriddenSize } from './ignored-settings.ts'
 import { placesOf } from './member.ts'
 import { poolPhase } from './phase.ts'
 import { countQueueTimeouts } from './queue-timeouts.ts'
@@ -33,6 +34,8 @@ export function poolStatus(facts: PoolFacts, planned: PartialPlan, notice: Note 
     quarantined: by.quarantined.length,
     queueDepth,
     warmTarget: target.total,
+    schedule: facts.schedule,
+    overriddenSize: overriddenSize(pool),
     drifted: driftedCount(facts),
     // Keep the last known hash while it cannot be computed; clearing it would look like a template change.
     currentSpecHash: specHash.state === 'known' ? specHash.hash : before?.currentSpecHash,

@@ -30,6 +30,7 @@ const EFFECTS = {
   size: 'neither',
   maxClusters: 'neither',
   scaling: 'neither',
+  schedule: 'neither',
   maxConcurrentCreates: 'neither',
   ttl: 'neither',
   queueTimeout: 'neither',

@@ -19,6 +19,8 @@ export interface Demand {
   readonly heldUntil: readonly number[]
   readonly startSeconds: number
   readonly recycleSeconds: number
+  /** The sizes that the pool's schedule puts in force, in order. They replace the `warm` of the settings. */
+  readonly sizes?: readonly { readonly from: number; readonly size: number }[]
 }
 
 export interface Prediction {
@@ -56,10 +58,10 @@ class Times {
 }
 
 export function replay(
-  { from, to, jobs, heldUntil, startSeconds, recycleSeconds }: Demand,
+  { from, to, jobs, heldUntil, startSeconds, recycleSeconds, sizes = [] }: Demand,
   options: PoolOptions,
 ): Prediction {
-  const { warm, ceiling, maxConcurrentCreates, scaleUpThreshold } = options
+  const { ceiling, maxConcurrentCreates, scaleUpThreshold } = options
   const timeout = (options.queueTimeoutMs ?? NEVER) / 1000
   const surplusSeconds = (options.scaleDownAfterMs ?? 0) / 1000
   // Each list has one time per member. In `ready` it is when the member became idle. In the other lists it is when the
@@ -73,6 +75,7 @@ export function replay(
   let head = 0
   let tail = 0
   let idleSeconds = 0
+  const warmAt = (now: number): number => sizes.findLast((change) => change.from <= now)?.size ?? options.warm
   const arrival = (index: number): number => jobs[index]?.at ?? NEVER
 
   function serve(now: number): void {
@@ -90,7 +93,7 @@ export function replay(
   function scale(now: number): number {
     used.take(now)
     recentlyLeased.take(now)
-    const target = warm + tail - head + (ready.size > scaleUpThreshold ? 0 : recentlyLeased.size)
+    const target = warmAt(now) + tail - head + (ready.size > scaleUpThreshold ? 0 : recentlyLeased.size)
     const room = Math.min(target - ready.size, ceiling - used.size - ready.size, maxConcurrentCreates)
     creating.add(now + startSeconds, room - creating.size)
     used.add(now + recycleSeconds, ready.take(now - surplusSeconds, ready.size - target))
@@ -98,12 +101,13 @@ export function replay(
   }
 
   for (const end of heldUntil) used.add(end + recycleSeconds)
-  ready.add(from, Math.min(warm, ceiling - used.size))
+  ready.add(from, Math.min(warmAt(from), ceiling - used.size))
   for (let now = from; now < to || (head < jobs.length && now < NEVER); ) {
     ready.add(now, creating.take(now))
     serve(now)
     const next = Math.min(
       scale(now),
+      sizes.find((change) => change.from > now)?.from ?? NEVER,
       arrival(tail),
       arrival(head) + timeout,
       creating.first,

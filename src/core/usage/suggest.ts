@@ -136,7 +136,8 @@ export function suggest(record: UsageRecord, demand: Demand, options: PoolOption
   }
   if (leases.some(({ timedOut }) => timedOut) || shareOver(demand.startSeconds + SHORT_WAIT_SECONDS) > TOLERATED_DELAYS)
     offer('ShorterQueue', withRoom(demand, options))
-  if (demand.jobs.length < EVIDENCE.leases) return found
+  // One number of warm members cannot replace a schedule, so such a pool gets suggestions only for its limits.
+  if (demand.jobs.length < EVIDENCE.leases || demand.sizes !== undefined) return found
   if (shareOver(SHORT_WAIT_SECONDS) > 1 - AT_ONCE_SHARE.tolerated) offer('ServeAtOnce', warmer(demand, options))
   if (found.length === 0) offer('FewerIdle', leaner(demand, options))
   return found

@@ -19,7 +19,7 @@ import { endedByOperator } from '../../core/lease/trouble.ts'
 import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
 import { currentHash } from '../../core/pool/explain-members.ts'
 import { isGolden, toMember } from '../../core/pool/member.ts'
-import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import { optionsInForce } from '../../core/pool/resolve-options.ts'
 import { usefulCommands } from '../../core/pool/revisions/commands.ts'
 import { revisionOfMember } from '../../core/pool/revisions/history.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
@@ -118,7 +118,7 @@ function poolEntry({ observePool, clock }: HttpDeps, applied: ClusterPool): Entr
   const observed = observePool(name)
   const pool = observed?.pool ?? applied
   const notes = observed === undefined ? [] : poolNotes(observed, clock.now())
-  const { floor, ceiling } = resolvePoolOptions(pool.spec, 1)
+  const { floor, ceiling } = optionsInForce(pool)
   const backend = pool.spec.backend.type
   const embeddedPods = observed?.capabilities.gates.has('DeploymentReady') ? 'simulated' : 'none'
   const item: Omit<Item<'pools'>, 'may'> = {

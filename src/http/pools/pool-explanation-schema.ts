@@ -5,7 +5,7 @@ import { choice, object, optional, text } from '../../api/field.ts'
 import { SPEC_SOURCES } from '../../core/pool/spec-hash.ts'
 import { NoteView } from '../server/note-schema.ts'
 import { array } from '../server/schema.ts'
-import { NoticeView } from './pool-schema.ts'
+import { NoticeView, ScheduleView } from './pool-schema.ts'
 
 const source = (description: string) => choice(SPEC_SOURCES, description)
 
@@ -41,6 +41,7 @@ export const PoolExplanation = object("The inputs of a pool's spec hash, and whi
     }),
   ),
   notice: optional(NoticeView),
+  schedule: optional(ScheduleView),
   stalled: optional(
     object('Why the pool cannot progress by itself; absent while it can.', {
       reason: text('Stable code.'),

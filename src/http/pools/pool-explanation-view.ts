@@ -7,7 +7,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { explainMembers } from '../../core/pool/explain-members.ts'
 import type { NoteView } from '../server/note-schema.ts'
 import type { PoolExplanation } from './pool-explanation-schema.ts'
-import { conditionView, stalledView } from './pool-view.ts'
+import { conditionView, scheduleView, stalledView } from './pool-view.ts'
 
 export function poolExplanation(
   pool: ClusterPool,
@@ -21,6 +21,7 @@ export function poolExplanation(
     sources: status?.specHashSources,
     stalled: stalledView(pool),
     notice: conditionView(pool, ConditionType.Notice),
+    schedule: scheduleView(pool),
     members: explainMembers(pool, members).map(({ sources, changes, ...member }) => ({
       ...member,
       changedSources: [...sources],

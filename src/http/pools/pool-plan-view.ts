@@ -7,7 +7,7 @@ import type { Plan } from '../../core/plan.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
-import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import { optionsInForce } from '../../core/pool/resolve-options.ts'
 import { type NoteView, nextLookSeconds, noteView } from '../server/note-schema.ts'
 import type { PoolPlan } from './pool-plan-schema.ts'
 
@@ -64,7 +64,7 @@ function upgradeView(
 ): PoolPlan['upgrade'] {
   const { upgrade } = status
   if (upgrade === undefined) return undefined
-  const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
+  const options = optionsInForce({ ...pool, status }, capabilities.maxConcurrentCreates)
   return omitUndefined({
     remaining: upgrade.remaining,
     floor: options.floor,

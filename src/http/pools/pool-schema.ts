@@ -12,7 +12,7 @@ import { array, count } from '../server/schema.ts'
 const PolicyView = object("The pool's configuration.", {
   mode: choice(['fixed', 'autoscaled'], 'How the pool is sized.'),
   ttl: text('Default lease TTL.'),
-  warmTarget: count('Members kept Ready.'),
+  warmTarget: count('Members kept Ready now.'),
   ceiling: optional(count('Most members in any state, for both modes.')),
   maxClusters: optional(count('Maximum number of members; autoscaled pools.')),
   scaleUpThreshold: optional(count('Ready count at which the pool scales up ahead of demand; autoscaled pools.')),
@@ -29,6 +29,14 @@ export const NoticeView = object(
   'Why the pool waits or fails, or which settings it ignores; absent when there is nothing to report.',
   { reason: text('Stable code.'), message: text('The cause, and what to do.') },
 )
+
+export const ScheduleView = object("The pool's schedule; absent if it has none.", {
+  windows: array('One line for each window, and one for the other times.', text('A size, and when it applies.')),
+  size: count('Members kept Ready now. It rises before a window opens.'),
+  nextSize: optional(count('The size after the next change.')),
+  nextChangeAt: optional(text('When the size changes next (RFC 3339).')),
+  fillingFor: optional(text('Set while the pool fills ahead of a window: when that window opens (RFC 3339).')),
+})
 
 export const PoolView = object('One pool.', {
   name: text('Name of the pool.'),
@@ -65,6 +73,7 @@ export const PoolView = object('One pool.', {
   ),
   pinned: optional(text('Set after an undo: which revision the pool uses in place of its spec.')),
   paused: optional(text('Set during a pause: which revision the pool serves.')),
+  schedule: optional(ScheduleView),
   policy: PolicyView,
 })
 export type PoolView = Static<typeof PoolView>

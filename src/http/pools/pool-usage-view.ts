@@ -5,6 +5,7 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { sizeFields } from '../../core/pool/limiting-setting.ts'
 import { type PoolOptions, resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import { scheduledSizes } from '../../core/pool/schedule.ts'
 import { describeChanges } from '../../core/pool/spec-change.ts'
 import {
   AT_ONCE_SECONDS,
@@ -24,10 +25,13 @@ const timeoutsOf = (leases: readonly LeaseEntry[]): number => leases.filter(({ t
 /** Summarises a pool's recorded usage. `defaultCreates` is the backend's default for `maxConcurrentCreates`. */
 export function poolUsage(pool: ClusterPool, defaultCreates: number, record: UsageRecord, nowMs: number): PoolUsage {
   const now = Math.max(record.since, toSeconds(nowMs))
-  const options = resolvePoolOptions(pool.spec, defaultCreates)
+  const sizes = scheduledSizes(pool, defaultCreates, { start: record.since * 1000, end: (now + 1) * 1000 })
+  // The limit of a fixed pool follows its schedule. The replay takes the highest, under which its busy hours ran.
+  const options = resolvePoolOptions(pool.spec, defaultCreates, sizes && Math.max(...sizes.map(({ size }) => size)))
   const leases = requestedLeases(record)
   const intervals = intervalsOf(record, now)
-  const demand = demandOf(record, now)
+  const recorded = demandOf(record, now)
+  const demand = recorded && { ...recorded, ...(sizes && { sizes }) }
   const {
     bound = [],
     queued = [],

@@ -8,7 +8,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
 import { awaitsAddons } from '../../core/pool/addon-workloads.ts'
 import { FAILING_AFTER } from '../../core/pool/phase.ts'
-import { poolCeiling } from '../../core/pool/resolve-options.ts'
+import { optionsInForce } from '../../core/pool/resolve-options.ts'
 import {
   describePause,
   describePin,
@@ -17,10 +17,12 @@ import {
   isUpgradeUnproven,
   stallOf,
 } from '../../core/pool/revisions/history.ts'
+import { describeSchedule } from '../../core/pool/schedule.ts'
 import type { PoolView } from './pool-schema.ts'
 
 export function poolView(pool: ClusterPool): PoolView {
   const { status } = pool
+  const { warm, ceiling } = optionsInForce(pool)
   return omitUndefined({
     name: pool.metadata.name,
     phase: status?.phase,
@@ -36,7 +38,8 @@ export function poolView(pool: ClusterPool): PoolView {
     backoff: backoffView(pool),
     outdated: status?.drifted || undefined,
     notice: conditionView(pool, ConditionType.Notice),
-    policy: { ...policyView(pool.spec), ceiling: poolCeiling(pool.spec) },
+    schedule: scheduleView(pool),
+    policy: { ...policyView(pool.spec), warmTarget: warm, ceiling },
   })
 }
 
@@ -86,6 +89,13 @@ function backoffView({ status }: ClusterPool): PoolView['backoff'] {
   return omitUndefined({ failures, lastFailure, nextAttemptAt })
 }
 
+export function scheduleView(pool: ClusterPool): PoolView['schedule'] {
+  const windows = describeSchedule(pool.spec)
+  if (windows.length === 0) return undefined
+  const { nextSize, nextChangeAt, fillingFor } = pool.status?.schedule ?? {}
+  return omitUndefined({ windows, size: optionsInForce(pool).warm, nextSize, nextChangeAt, fillingFor })
+}
+
 export function stalledView(pool: ClusterPool): PoolView['stalled'] {
   const stalled = stallOf(pool)
   return stalled && { reason: stalled.reason, message: stalled.message }
@@ -96,12 +106,11 @@ export function conditionView({ status }: ClusterPool, type: ConditionType): Poo
   return condition?.status === 'True' ? { reason: condition.reason, message: condition.message } : undefined
 }
 
-function policyView({ scaling, size, ttl, queueTimeout }: PoolSpec): PoolView['policy'] {
-  if (scaling === undefined) return omitUndefined({ mode: 'fixed', ttl, warmTarget: size, queueTimeout })
+function policyView({ scaling, ttl, queueTimeout }: PoolSpec): Omit<PoolView['policy'], 'warmTarget'> {
+  if (scaling === undefined) return omitUndefined({ mode: 'fixed', ttl, queueTimeout })
   return {
     mode: 'autoscaled',
     ttl,
-    warmTarget: scaling.minReady,
     maxClusters: scaling.maxClusters,
     scaleUpThreshold: scaling.scaleUpThreshold,
     scaleDownAfter: scaling.scaleDownAfter,

@@ -1,5 +1,6 @@
 import { plural } from '../../base/plural.ts'
 import { failureState, stalledCause } from '../../client/describe-revision.ts'
+import { describeSize } from '../../client/describe-usage.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
 import { AttentionList } from '../parts/attention.tsx'
 import { Badge } from '../parts/badge.tsx'
@@ -9,6 +10,7 @@ import { isUpgrading, type Member, MemberPicture, stateOf } from '../parts/membe
 import { Prose, Sentence } from '../parts/prose.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
+import { momentOf } from '../time.ts'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
 import { PoolCommands } from './pool-commands.tsx'
 import { History } from './pool-history.tsx'
@@ -80,7 +82,7 @@ function PoolCards({ pools, members, listed }: { pools: readonly PoolItem[]; mem
 function headingOf(pool: PoolItem, members: Members, view: 'list' | 'pool') {
   const { policy, queueDepth, outdated, may } = pool
   const facts = [
-    `Keeps ${policy.warmTarget} warm`,
+    pool.schedule ? `Keeps ${describeSize(pool.schedule, momentOf)}` : `Keeps ${policy.warmTarget} warm`,
     `at most ${pool.limit}`,
     `${pool.backend} ${pool.version}`,
     PODS[pool.pods],
@@ -161,6 +163,7 @@ export function Pool({ name }: { name: string }) {
             line && line !== (stalledCause(pool) ?? pool.notice)?.message ? line : [],
           )}
         />
+        {pool.schedule && <p class="muted">Schedule: {pool.schedule.windows.join('; ')}</p>}
         {pool.addons.length > 0 && <p class="muted">Addons: {pool.addons.join(', ')}</p>}
       </div>
       <History pool={pool} />

@@ -1,7 +1,31 @@
-/** Defects in the held upgrade, the fallback, the pause and the undo. */
+/** Defects in the first template, the schedule, the held upgrade, the fallback, the pause and the undo. */
 import type { PlantedDefect } from './planted-defect.ts'
 
 export const TEMPLATE_DEFECTS: readonly PlantedDefect[] = [
+  {
+    name: 'a new pool is Ready before its template has worked',
+    breaks: 'Result',
+    file: 'src/core/pool/conditions.ts',
+    find: 'if (unproven !== undefined) return',
+    replace: 'if (unproven === null) return',
+    worlds: ['small-first-stuck'],
+  },
+  {
+    name: 'a pool sleeps through the change of its size',
+    breaks: 'Wake',
+    file: 'src/core/pool/plan-pool.ts',
+    find: 'parseTimestamp(facts.schedule?.nextChangeAt),',
+    replace: '',
+    worlds: ['small-schedule'],
+  },
+  {
+    name: 'a size stays in force after its window',
+    breaks: 'Schedule',
+    file: 'src/core/pool/schedule.ts',
+    find: 'const size = largestAt(periods, now) ?? unscheduledSize(spec)',
+    replace: 'const size = Math.max(largestAt(periods, now) ?? 0, status?.schedule?.size ?? 0)',
+    worlds: ['small-schedule'],
+  },
   {
     name: 'a Ready member proves its template although its workloads do not start',
     breaks: 'Hold',

@@ -96,6 +96,17 @@ const refilled = { ...ADDON, ...FALLBACK, size: 1 }
 const tight = (minReady: number) => ({ scaling: scaling({ minReady, maxClusters: 2, queueTimeout: '1000h' }) })
 
 export const SMALL_TEMPLATE_WORLDS: readonly WorldConfig[] = [
+  {
+    name: 'small-first-stuck',
+    spec: {
+      size: 1,
+      cluster: { version: 'stuck', servers: 1, serverArgs: [] },
+      addons: [{ name: 'shop', manifest: 'stuck' }],
+    },
+    filled: false,
+    budget: { edits: 1 },
+    edits: ['v2'],
+  },
   { name: 'small-held', spec: held, budget: { edits: 1 }, edits: ['stuck', 'v2'] },
   { name: 'small-fallback', spec: { ...FALLBACK, size: 1 }, budget: { edits: 1, claims: 1 }, edits: ['bad'] },
 ]

@@ -2,6 +2,7 @@
  * One reconcile of each real controller: `observe`, `plan` and `execute` of `src/controllers`. The work queues are left out,
  * because the explorer tries every order.
  */
+
 import type { ControllerDeps } from '../../../src/controllers/deps.ts'
 import { executeInstance } from '../../../src/controllers/instance/execute.ts'
 import type { InstanceMemory } from '../../../src/controllers/instance/instance-memory.ts'
@@ -22,6 +23,7 @@ import { momentOf } from './encode-status.ts'
 import { judgePoolWrite } from './invariants.ts'
 import { planViolations } from './pool-rules.ts'
 import { brokenPromise } from './revisions.ts'
+import { withSizeInForce } from './schedule.ts'
 import type { Session } from './session.ts'
 import { worldSetup } from './snapshots.ts'
 import { blame, type ControllerName, remember, withEvidence } from './world.ts'
@@ -46,7 +48,8 @@ const pool: Planner = async (session, deps, name) => {
   // The checks of the pool's rules assume complete records, so skip them when a field is pruned.
   const violations = session.world.config.pruned === undefined ? planViolations(observed, plan, now) : []
   for (const message of violations) session.world = blame(session.world, false, message)
-  session.judge = (before, after, member) => judgePoolWrite({ before, after, member }, observed.pool, plan.actions)
+  session.judge = (before, after, member) =>
+    judgePoolWrite({ before, after, member }, withSizeInForce(observed.pool, plan.status), plan.actions)
   const save = (): void => {
     const expected = expectations.pending(owner)
     if (expected.length + session.world.memory.expected.length > 0)

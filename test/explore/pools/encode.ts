@@ -8,6 +8,7 @@ import { encodeCleanup } from './cleanup.ts'
 import { ageOf, encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus, momentOf } from './encode-status.ts'
 import { encodePruning } from './pruning.ts'
 import { encodeRevisions } from './revisions.ts'
+import { encodeSchedule } from './schedule.ts'
 import { encodeMemberSnapshot, encodePoolSnapshot } from './snapshots.ts'
 import { named, type Objects, objectsOf, type Suspended, TICK_MS, type World } from './world.ts'
 
@@ -53,7 +54,7 @@ function encodePool(world: World, pool: ClusterPool, instances: readonly Cluster
     flag(metadata.generation === status?.observedGeneration),
     Math.sign((status?.highestIndex ?? 0) - highest),
     encodePoolStatus(status, now) + encodePoolSnapshot(pool, now) + encodeProof(world, pool, instances),
-    encodeRevisions(world, pool, instances),
+    encodeRevisions(world, pool, instances) + encodeSchedule(world, pool),
     // Which members have a recorded failure. Each failure is counted once.
     ...instances.map(({ metadata: { uid } }) => flag(records.some((record) => record.uid === uid))),
   ].join(',')

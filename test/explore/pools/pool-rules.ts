@@ -7,6 +7,7 @@ import type { PoolAction } from '../../../src/core/pool/action.ts'
 import type { PoolObserved } from '../../../src/core/pool/observed.ts'
 import { isChanged, momentOf } from './encode-status.ts'
 import { isWithdrawn, resultViolations } from './revisions.ts'
+import { scheduleViolations, withSizeInForce } from './schedule.ts'
 import { isGolden, isShelved } from './snapshots.ts'
 
 const CREATING_TIMEOUT_MS = 600_000
@@ -35,12 +36,18 @@ type Rule = (given: Case) => ReadonlyArray<string | false>
 
 export function planViolations(seen: PoolObserved, plan: Plan<PoolAction, PoolStatus>, now: number): string[] {
   const members = seen.instances.filter((instance) => !isGolden(instance))
-  const observed = { ...seen, instances: members.map((instance) => asItIs(instance, seen)) }
+  const pool = withSizeInForce(seen.pool, plan.status)
+  const observed = { ...seen, pool, instances: members.map((instance) => asItIs(instance, seen)) }
   const actions = plan.actions.filter((action) => action.kind !== 'CreateInstance' || !action.origin?.golden)
   const hasGolden =
     actions.length < plan.actions.length || seen.instances.some((one) => isGolden(one) && !isShelved(one))
   const given = { ...caseOf(observed, { ...plan, actions }, now), hasGolden }
-  const always = [...bucketsAddUp(given), ...phaseFits(given), ...resultViolations(seen, plan.status)]
+  const always = [
+    ...bucketsAddUp(given),
+    ...phaseFits(given),
+    ...resultViolations(seen, plan.status),
+    ...scheduleViolations(seen.pool, plan.status, now),
+  ]
   const { metadata } = observed.pool
   const rules = metadata.deletionTimestamp === undefined && (metadata.finalizers ?? []).length > 0 ? RULES : []
   return [...always, ...rules.flatMap((rule) => rule(given))].filter((message) => message !== false)

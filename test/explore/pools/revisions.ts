@@ -13,6 +13,7 @@ import { scaling } from '../../support/fixtures/builders.ts'
 import { NEVER_WORKS } from './broken-templates.ts'
 import type { WorldConfig } from './config.ts'
 import { ageOf } from './encode-status.ts'
+import { withSizeInForce } from './schedule.ts'
 import { contentOf, gateNamed, hasBadGate, named, type World } from './world.ts'
 
 const revisionOf = (status: PoolStatus | undefined, wanted = status?.revision) =>
@@ -81,8 +82,9 @@ export function brokenPromise({ promised, instances, pool, clusters }: World, me
 const BAD_GATE = gateNamed('never')
 
 /** The pool with the template that it should serve. */
-export function asServed({ pool, shared }: World): ClusterPool | undefined {
-  if (pool === undefined) return undefined
+export function asServed({ pool: stored, shared }: World): ClusterPool | undefined {
+  if (stored === undefined) return undefined
+  const pool = withSizeInForce(stored)
   const { spec, status } = pool
   const withVersion = (version: string) => ({ ...spec, cluster: { ...spec.cluster, version } })
   if (status === undefined || (status.pause ?? status.pin) === undefined)

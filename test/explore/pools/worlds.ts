@@ -5,6 +5,7 @@ import { SMALL_TEMPLATE_WORLDS, TEMPLATE_WORLDS } from './broken-templates.ts'
 import { CLEANUP_WORLDS, SMALL_CLEANUP_WORLD } from './cleanup-worlds.ts'
 import type { WorldConfig } from './config.ts'
 import { REVISION_WORLDS, SMALL_REVISION_WORLDS } from './revisions.ts'
+import { SCHEDULE_WORLDS, SMALL_SCHEDULE_WORLD } from './schedule.ts'
 import { SMALL_SNAPSHOT_WORLDS, SNAPSHOT_WORLDS } from './snapshot-worlds.ts'
 
 const policy = (maxSurge: number, minReadyDuringUpgrade: number, maxRecycling = 1) => ({
@@ -54,6 +55,7 @@ export const SMALL_WORLDS: readonly WorldConfig[] = [
     verified: true,
   },
   SMALL_CLEANUP_WORLD,
+  SMALL_SCHEDULE_WORLD,
   ...SMALL_SNAPSHOT_WORLDS,
   ...SMALL_TEMPLATE_WORLDS,
   ...SMALL_REVISION_WORLDS,
@@ -241,6 +243,7 @@ export const WORLDS: readonly WorldConfig[] = [
   ...SNAPSHOT_WORLDS,
   ...TEMPLATE_WORLDS,
   ...REVISION_WORLDS,
+  ...SCHEDULE_WORLDS,
 ]
 
 export function worldNamed(name: string): WorldConfig {

@@ -4,7 +4,7 @@ import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { closest } from '../../../base/closest.ts'
 import { requesterOf } from '../../access/principal.ts'
 import { whyIneligible } from '../../cleanup/eligibility.ts'
-import { poolCeiling } from '../../pool/resolve-options.ts'
+import { optionsInForce } from '../../pool/resolve-options.ts'
 import { undoAdvice } from '../../pool/revisions/history.ts'
 import { whyNoneIsFresh } from '../current-template.ts'
 import { whyBackendCannotFork, whyNoFork } from '../fork-rules.ts'
@@ -99,7 +99,7 @@ function cannotServe(pool: ClusterPool, now: number): LeaseRefusal | undefined {
   if (status.fallback !== undefined && status.phase !== 'Failing') return undefined
   // Refuse only if members fail to start. If the pool is Failing for another cause, the lease is queued and reports that cause.
   if (status.phase === 'Failing' && status.consecutiveFailures > 0) return refusal('pool_exhausted', pool, now)
-  if (status.phase === 'Backoff' && membersOf(pool) >= poolCeiling(pool.spec))
+  if (status.phase === 'Backoff' && membersOf(pool) >= optionsInForce(pool).ceiling)
     return refusal('capacity_blocked', pool, now)
   return undefined
 }

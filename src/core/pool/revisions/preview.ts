@@ -6,10 +6,10 @@ import { someOf } from '../../../base/some-of.ts'
 import { hasFallback, holdsForAddons } from '../addon-workloads.ts'
 import type { PoolFacts } from '../facts.ts'
 import { gatherFacts } from '../gather-facts.ts'
-import { ignoredSettings } from '../notice.ts'
+import { ignoredSettings } from '../ignored-settings.ts'
 import type { KnownHash, PoolObserved } from '../observed.ts'
-import { resolvePoolOptions } from '../resolve-options.ts'
 import { riskyDefaults } from '../risky-defaults.ts'
+import { describeSchedule } from '../schedule.ts'
 import { changedPaths } from '../spec-change.ts'
 import { whyFloorUnreachable } from '../unreachable-floor.ts'
 import { unsupportedMessage } from '../unsupported.ts'
@@ -39,7 +39,8 @@ export function previewEdit(before: PoolObserved | undefined, after: PoolObserve
   if (specHash.state !== 'known') return { ...NO_ROLL, problem: specHash.message }
   if (facts.unsupported.length > 0)
     return { ...NO_ROLL, problem: unsupportedMessage(pool.spec.backend.type, facts.unsupported) }
-  if (before === undefined) return { ...NO_ROLL, notes: ['the pool is new', ...riskyDefaults(pool.spec)] }
+  if (before === undefined)
+    return { ...NO_ROLL, notes: ['the pool is new', ...sizingNotes(undefined, facts), ...riskyDefaults(pool.spec)] }
   return previewChange(before, facts, specHash)
 }
 
@@ -74,7 +75,7 @@ function sideEffects(before: PoolObserved, facts: PoolFacts): string[] {
   return [
     before.pinned && (pinned ? pinStays(facts) : pinEnds(facts)),
     fate && `this is the template of revision ${same?.number}, which ${fate}`,
-    sizeChange(before, facts),
+    ...sizingNotes(gatherFacts(before, facts.now), facts),
     kept < (before.pool.spec.upgradePolicy?.keptTemplates ?? MAX_REVISIONS) &&
       `keptTemplates falls to ${kept}, so older templates are deleted, and no undo can return to them`,
   ].filter((note) => typeof note === 'string')
@@ -92,8 +93,18 @@ function pinEnds({ observed }: PoolFacts): string {
   return `the pin of revision ${observed.pool.status?.revision} ends${back}`
 }
 
-function sizeChange(before: PoolObserved, { observed, options, by }: PoolFacts): string | undefined {
-  const { warm } = resolvePoolOptions(before.pool.spec, 1)
+/** Describes a changed size or schedule, and the settings that the edit leaves without effect. */
+function sizingNotes(before: PoolFacts | undefined, after: PoolFacts): string[] {
+  const [was, is] = [before, after].map((facts) => (facts ? describeSchedule(facts.observed.pool.spec).join('; ') : ''))
+  const ignored = ignoredSettings(after)?.message
+  return [
+    was !== is && (is ? `the schedule keeps this many members Ready: ${is}` : 'the schedule is removed'),
+    before && sizeChange(before.options.warm, after),
+    ignored !== (before && ignoredSettings(before)?.message) && ignored,
+  ].filter((note) => typeof note === 'string')
+}
+
+function sizeChange(warm: number, { observed, options, by }: PoolFacts): string | undefined {
   if (warm === options.warm) return undefined
   const isKept =
     options.warm < warm &&
@@ -115,7 +126,7 @@ function rollOf(facts: PoolFacts, changes: string[], notes: string[]): EditPrevi
     idle,
     leased,
     estimateSeconds: wait === undefined ? estimateSeconds(facts, idle) : undefined,
-    notes: notes.concat(wait ?? [], ignoredSettings(facts)?.message ?? []),
+    notes: [...new Set(notes.concat(wait ?? [], ignoredSettings(facts)?.message ?? []))],
   })
 }
 
