@@ -331,16 +331,16 @@ const LOOPBACK = [
 	"::1"
 ];
 const isLoopback = (url) => LOOPBACK.some((entry) => matches(entry, url));
-function proxyFor(url, env) {
+function proxyFor(url, env, schemes = ["http", "https"]) {
 	const read = (name) => env[name] || env[name.toLowerCase()];
 	const variable = url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY";
 	const value = read(variable);
 	if (!value) return void 0;
 	const exceptions = read("NO_PROXY")?.match(/[^\s,]+/g) ?? [];
 	if (isLoopback(url) || exceptions.some((entry) => matches(entry.toLowerCase(), url))) return void 0;
-	const text = value.includes("://") ? value : `http://${value}`;
-	if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text);
-	throw new ProxyError(`${variable} is not an http:// or https:// URL`);
+	const proxy = URL.parse(value.includes("://") ? value : `http://${value}`);
+	if (proxy !== null && schemes.includes(proxy.protocol.slice(0, -1))) return proxy;
+	throw new ProxyError(`${variable} is not an ${schemes.map((scheme) => `${scheme}://`).join(" or ")} URL`);
 }
 const hostOf = (url) => unbracketed(url.hostname);
 const portOf = (url) => url.port || (url.protocol === "https:" ? "443" : "80");
@@ -2055,6 +2055,12 @@ function encodingOf(bytes) {
 	if (/^(feff|00..)$/.test(start)) return "utf16be";
 	return Buffer.from(bytes.toString("utf8")).equals(bytes) ? "utf8" : "latin1";
 }
+// src/base/count-lines.ts
+function countLines(text) {
+	let count = 0;
+	for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
+	return count;
+}
 // src/base/size-limits.ts
 const MIB = 1 << 20;
 const MAX_FILE_BYTES = 16 * MIB;
@@ -2101,7 +2107,7 @@ function readUserFile(path, { flag, cwd = ".", maxBytes = MAX_FILE_BYTES } = {})
 	};
 	throw new KobeError("config", `there is nothing on stdin${flag === void 0 ? "" : ` for ${flag}`}`, { fix: "check that the command before the pipe succeeds and prints something" });
 }
-const lineAt = ({ text, linesBefore = 0 }, offset) => linesBefore + text.slice(0, offset).split("\n").length;
+const lineAt = ({ text, linesBefore = 0 }, offset) => linesBefore + 1 + countLines(text.slice(0, offset));
 function syntaxError({ name }, line, problem) {
 	return new KobeError("config", `${name} cannot be parsed`, {
 		why: `line ${line}: ${problem}`,

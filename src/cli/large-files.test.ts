@@ -1,5 +1,5 @@
 /** What commands do with files at and above their limits. */
-import { writeFileSync } from 'node:fs'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type CliBench, type CliResult, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
@@ -96,3 +96,50 @@ test("a proxy's refusal of the size is not blamed on Kobe's limit", async () => 
   bench.answers[DIFF] = json(413, 'Request Entity Too Large')
   expect((await diff(POOL)).stderr).toContain('in.yaml is too large for a proxy in front of Kobe')
 })
+
+const nested = (levels: number): string => '['.repeat(levels) + ']'.repeat(levels)
+const lines = (count: number, line: (index: number) => string): string =>
+  Array.from({ length: count }, (_, index) => `${line(index)}\n`).join('')
+
+test.each([
+  [
+    'two million items',
+    () => `x: [${'1,'.repeat(1_950_000)}1]`,
+    'more keys and list entries than the limit of 200,000',
+  ],
+  ['two million brackets', () => `x: ${nested(1_900_000)}`, 'deeper than the limit of 200 levels'],
+  ['dashes on one line', () => `x:\n${'- '.repeat(1_000)}1`, 'deeper than the limit of 200 levels'],
+  ['ever deeper indentation', () => lines(300, (index) => `${' '.repeat(index)}a:`), 'deeper than the limit of 200'],
+  ['blank lines', () => '\n'.repeat(3_000_000), 'more lines and YAML tokens than the limit of 2,000,000'],
+  ['items in many documents', () => `---\n${POOL}x: [${'1,'.repeat(9_000)}1]\n`.repeat(100), 'limit of 200,000'],
+  ['empty documents', () => '---\n'.repeat(1_000_000), 'more documents than the limit of 200,000'],
+])('diff refuses %s within the size limit, before it parses them', async (_, text, problem) => {
+  const content = POOL + text()
+  const before = process.threadCpuUsage()
+  const { code, stderr } = await diff(content)
+  expect([code, stderr]).toEqual([2, expect.stringContaining(problem)])
+  expect(process.threadCpuUsage(before).user).toBeLessThan(2_000_000)
+})
+
+test.each([
+  ['cluster create prod --file', `x: ${nested(201)}`],
+  ['cluster set prod --kubeconfig', `x: ${nested(201)}`],
+  ['config import', `{"a": "]]\\"", "x": ${nested(200)}}`],
+])('kobe %s refuses deep nesting', async (command, text) => {
+  expect((await withFile(text, ...command.split(' '))).stderr).toMatch(/in.yaml is nested deeper.*\n.*in line 1\n/)
+})
+
+test('brackets in a string are no nesting, and a mapping with many keys takes linear time', async () => {
+  const strings = `a: "${nested(300)}"\nb: |\n  ${nested(300)}\nc: x${nested(300)}\n# ${nested(300)}\n`
+  const [pool] = await readManifests({ name: 'f', text: POOL + strings + lines(40_000, (index) => `k${index}: 1`) })
+  expect(pool?.value).toMatchObject({ a: nested(300), k39999: 1 })
+})
+
+test("diff finds a pool in ten times the output of Kobe's own chart, whose CRDs mention the kind", async () => {
+  const folder = join(ROOT, 'deploy', 'crds')
+  const crds = globSync('kobe.*.yaml', { cwd: folder }).map(
+    (name) => `---\n${readFileSync(join(folder, name), 'utf8')}`,
+  )
+  expect(await diff(`${crds.join('').repeat(10)}---\n${POOL}`)).toMatchObject({ code: 0 })
+  expect(bench.bodyOf(DIFF)).toEqual(SENT)
+}, 60_000)

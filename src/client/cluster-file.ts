@@ -3,6 +3,7 @@
  * The first line of the file has the format's version, and the length and SHA-256 of the rest, so that a damaged file
  * is refused before a cluster is leased for it. The rest is the cluster's own export of its objects.
  */
+
 import { hash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
@@ -10,6 +11,7 @@ import { CONTENT_PATH, MAX_CONTENT_BYTES, OVER_THE_LIMIT } from '../base/cluster
 import { errorMessage } from '../base/error-message.ts'
 import { isRecord } from '../base/is-record.ts'
 import { parseJson } from '../base/parse-json.ts'
+import { jsonExcess } from '../base/structure-limits.ts'
 import { KobeError } from './errors.ts'
 import { accessOf } from './keep-alive.ts'
 import { targetOf } from './probe-cluster.ts'
@@ -64,7 +66,9 @@ export async function readClusterFile(path: string): Promise<ClusterFile> {
  */
 function splitTrailer(content: Buffer) {
   const rows = content.subarray(0, content.lastIndexOf('\n') + 1)
-  const trailer = parseJson(content.toString('utf8', rows.length))
+  const text = content.toString('utf8', rows.length)
+  // A trailer above the limits is not parsed. The cluster that loads the file refuses it.
+  const trailer = jsonExcess(text) === undefined ? parseJson(text) : undefined
   return { rows, trailer: isRecord(trailer) ? trailer : {} }
 }
 

@@ -5,7 +5,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, isNode, isSeq, Lexer, type Pair, stringify, type YAMLSeq } from 'yaml'
 import { KobeError } from './errors.ts'
-import { parseYaml, type UserFile } from './user-file.ts'
+import type { UserFile } from './user-file.ts'
+import { parseYaml } from './user-yaml.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

@@ -22,7 +22,8 @@ import {
 } from './kubeconfig-entries.ts'
 import type { ClusterAccess } from './probe-cluster.ts'
 import { contentOf, linkTarget, saveFile, withLock, writing } from './save-file.ts'
-import { parseYaml, type UserFile } from './user-file.ts'
+import type { UserFile } from './user-file.ts'
+import { parseYaml } from './user-yaml.ts'
 
 export interface LeaseKubeconfig {
   readonly id: string

@@ -5,7 +5,8 @@ import { rootCertificates } from 'node:tls'
 import { afterAll, describe, expect, it } from 'vitest'
 import { decodeText } from '../base/text-encoding.ts'
 import { parseConfig } from './config-files.ts'
-import { parseCertificates, parseJson, parseToken, parseToml, parseYaml, readUserFile } from './user-file.ts'
+import { parseCertificates, parseJson, parseToken, parseToml, readUserFile } from './user-file.ts'
+import { parseYaml } from './user-yaml.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'kobe-user-file-'))
 afterAll(() => rmSync(cwd, { recursive: true }))

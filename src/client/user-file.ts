@@ -6,10 +6,11 @@
 import { X509Certificate } from 'node:crypto'
 import { closeSync, openSync, readSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { Document, YAMLError } from 'yaml'
+import { countLines } from '../base/count-lines.ts'
 import { isRecord } from '../base/is-record.ts'
 import { MAX_FILE_BYTES, overTheLimit } from '../base/size-limits.ts'
-import { decodeText, MISPLACED_NO_BREAK_SPACE } from '../base/text-encoding.ts'
+import { type Excess, jsonExcess } from '../base/structure-limits.ts'
+import { decodeText } from '../base/text-encoding.ts'
 import { KobeError } from './errors.ts'
 
 export interface UserFile {
@@ -81,17 +82,26 @@ export function readUserFile(path: string, { flag, cwd = '.', maxBytes = MAX_FIL
   })
 }
 
-const lineAt = ({ text, linesBefore = 0 }: UserFile, offset: number): number =>
-  linesBefore + text.slice(0, offset).split('\n').length
+export const lineAt = ({ text, linesBefore = 0 }: UserFile, offset: number): number =>
+  linesBefore + 1 + countLines(text.slice(0, offset))
 
-function syntaxError({ name }: UserFile, line: number, problem: string): KobeError {
+/** Throws if the check of a file's depth and number of items has found an excess. */
+export function refuseExcess(file: UserFile, excess: Excess | undefined): void {
+  if (excess === undefined) return
+  throw new KobeError('config', `${file.name} ${excess.problem}`, {
+    why: `the limit is passed in line ${lineAt(file, excess.offset)}`,
+    fix: 'check that it is the right file, or split it',
+  })
+}
+
+export function syntaxError({ name }: UserFile, line: number, problem: string): KobeError {
   return new KobeError('config', `${name} cannot be parsed`, {
     why: `line ${line}: ${problem}`,
     fix: 'correct that line',
   })
 }
 
-function parsedFile(file: UserFile, value: unknown, offsetOf: (path: FieldPath) => number): ParsedFile {
+export function parsedFile(file: UserFile, value: unknown, offsetOf: (path: FieldPath) => number): ParsedFile {
   if (!isRecord(value)) {
     const problem = file.text.trim() === '' ? 'is empty' : 'does not contain an object'
     throw new KobeError('config', `${file.name} ${problem}`, { fix: 'check that it is the right file' })
@@ -125,6 +135,7 @@ function searchKeys(text: string, path: FieldPath): number {
 
 export function parseJson(file: UserFile): ParsedFile {
   const { text } = file
+  refuseExcess(file, jsonExcess(text))
   let value: unknown
   try {
     value = text.trim() === '' ? undefined : JSON.parse(text)
@@ -165,72 +176,6 @@ export async function parseToml(file: UserFile): Promise<ParsedFile> {
   } catch (error) {
     if (!(error instanceof TomlError)) throw error
     throw syntaxError(file, error.line, error.message.split('\n', 1).join().replace('Invalid TOML document: ', ''))
-  }
-}
-
-type ParsedYaml = ParsedFile & { readonly document: Document }
-
-/** Parses one YAML or JSON document. */
-export async function parseYaml(file: UserFile): Promise<ParsedYaml> {
-  const [first, second] = await yamlDocuments(file)
-  if (second !== undefined) {
-    throw new KobeError('config', `${file.name} contains more than one document`, {
-      why: `another one starts at line ${lineAt(file, second.range[0])}`,
-      fix: 'put each document in a file of its own',
-    })
-  }
-  return await parsedYaml(file, first)
-}
-
-/** Parses all YAML or JSON documents. A whole file must have at least one, while a part of a file may have none. */
-export async function parseAllYaml(file: UserFile): Promise<ParsedYaml[]> {
-  const [first, ...others] = await yamlDocuments(file)
-  if (first === undefined && file.linesBefore !== undefined) return []
-  return await Promise.all([first, ...others].map((document) => parsedYaml(file, document)))
-}
-
-/** Parses the file's YAML documents and leaves out the empty ones, which `helm template` often writes. */
-async function yamlDocuments(file: UserFile): Promise<Document.Parsed[]> {
-  // The size is checked here too, because a kubeconfig that Kobe edits is not read with `readUserFile`.
-  if (file.text.length > MAX_FILE_BYTES) throw tooLarge(file.name, MAX_FILE_BYTES)
-  const { isScalar, parseAllDocuments } = await import('yaml')
-  const documents = parseAllDocuments(file.text, { prettyErrors: false, merge: true })
-  const [error] = documents.flatMap(({ errors }) => errors)
-  if (error !== undefined) throw yamlError(file, error)
-  return documents.filter(({ contents }) => !isScalar(contents) || contents.value !== null)
-}
-
-async function parsedYaml(file: UserFile, parsed: Document.Parsed | undefined): Promise<ParsedYaml> {
-  const { isNode, isMap, Document } = await import('yaml')
-  const document = parsed ?? new Document()
-  const offsetOf = (path: FieldPath): number => {
-    if (path.length === 0) return parsed?.range[0] ?? 0
-    const parent = document.getIn(path.slice(0, -1), true)
-    const node = isMap(parent)
-      ? parent.items.find(({ key }) => String(key) === String(path.at(-1)))?.key
-      : document.getIn(path, true)
-    return (isNode(node) ? node.range?.[0] : undefined) ?? offsetOf(path.slice(0, -1))
-  }
-  return { ...parsedFile(file, resolveAliases(file, document), offsetOf), document }
-}
-
-/**
- * Turns an error of the YAML parser into a `KobeError`. The message is cut at its first colon, because the parser may
- * quote the file's content after it.
- */
-function yamlError(file: UserFile, { pos, message }: YAMLError): KobeError {
-  const invisible = file.text.search(MISPLACED_NO_BREAK_SPACE)
-  if (invisible >= 0)
-    return syntaxError(file, lineAt(file, invisible), 'a no-break space stands where YAML needs a space')
-  return syntaxError(file, lineAt(file, pos[0]), message.split(': ', 1).join())
-}
-
-function resolveAliases(file: UserFile, document: Document): unknown {
-  try {
-    return document.toJS()
-  } catch {
-    const line = lineAt(file, file.text.search(/(?<=[\s[,])\*\S/))
-    throw syntaxError(file, line, 'an alias (*name) has no anchor or expands too often; quote text that starts with *')
   }
 }
 

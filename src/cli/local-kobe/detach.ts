@@ -16,12 +16,15 @@ import { EXIT, UserError } from '../user-error.ts'
 import { type RunningKobe, runningProcess } from './run-lock.ts'
 import { printSummary, type ScreenFacts } from './screen.ts'
 import { settingsIfReadable } from './settings.ts'
+import { STARTER } from './starter.ts'
 import { comparableOptions, type UpOptions } from './up-options.ts'
 
 export const LAUNCHER = join(PACKAGE_ROOT, 'bin', 'kobe.js')
 const POLL_MS = 25
 /** How long to wait for the background Kobe to be ready. */
 const START_TIMEOUT_MS = 180_000
+/** How long a background Kobe whose start is given up gets to stop its members, before it is killed. */
+const STOP_TIMEOUT_MS = 30_000
 
 interface Request {
   readonly options: UpOptions
@@ -56,27 +59,38 @@ async function start(dir: StateDir, request: Request, context: CommandContext): 
   const file = openSync(log, 'w', 0o600)
   const child = spawn(process.execPath, [LAUNCHER, 'up', '--quiet', ...request.flags], {
     cwd: context.cwd,
-    env: processEnv(),
+    env: { ...processEnv(), [STARTER]: String(process.pid) },
     detached: true,
     stdio: ['ignore', file, file],
   })
   closeSync(file)
   const exited = once(child, 'exit')
-  const running = await untilReady(dir, context.signal, child).catch(async (error: unknown) => {
+  const stop = async (): Promise<void> => {
+    const timer = setTimeout(() => child.kill('SIGKILL'), STOP_TIMEOUT_MS)
     child.kill('SIGTERM')
-    await exited
+    await exited.finally(() => clearTimeout(timer))
+  }
+  const running = await untilReady(dir, context.signal, child).catch(async (error: unknown) => {
+    await stop()
     keepLog(log, dir)
     throw error
   })
   context.output.progressDone()
   if (running !== undefined && running.pid !== child.pid) {
-    child.kill('SIGTERM')
-    await exited
+    await stop()
     rmSync(log)
     return reportRunning(running, request, dir, context)
   }
   keepLog(log, dir)
-  if (running?.facts !== undefined) return await reportStarted(running, running.facts, dir, context)
+  if (running?.facts !== undefined) {
+    const loginPath =
+      context.terminal &&
+      (await loginPathOf(dir, context.signal).catch(async (error: unknown) => {
+        await stop()
+        throw error
+      }))
+    return reportStarted(running, running.facts, dir, { ...context, loginPath })
+  }
   const end = child.signalCode === null ? '' : ` (it was ended by ${child.signalCode})`
   context.output.note([
     ...readFileSync(dir.detachedLog, 'utf8').split('\n').filter(Boolean),
@@ -123,15 +137,14 @@ async function untilReady(dir: StateDir, signal: AbortSignal, child?: ChildProce
   }
 }
 
-async function reportStarted(
+function reportStarted(
   running: RunningKobe,
   facts: ScreenFacts,
   dir: StateDir,
-  context: CommandContext,
-): Promise<number> {
-  const { output, cwd, terminal, signal } = context
+  { output, cwd, loginPath }: CommandContext & { readonly loginPath: Parameters<typeof printSummary>[2] },
+): number {
   if (running.notes?.length) output.note(running.notes)
-  printSummary(output, facts, terminal && (await loginPathOf(dir, signal)))
+  printSummary(output, facts, loginPath)
   output.line(`Kobe runs in the background as process ${running.pid}, and its output goes to ${dir.detachedLog}.`)
   output.line(`\`${downCommand(dir, cwd)}\` stops it.`)
   const { shell } = facts

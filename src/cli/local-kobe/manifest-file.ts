@@ -1,10 +1,14 @@
 /** Reads and validates the objects of a file as `kubectl apply` does, and reports each mistake with its line. */
+
 import type { DraftObject, ResourceType } from '../../api/resource.ts'
+import { countLines } from '../../base/count-lines.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { MAX_FILE_BYTES, MAX_UPLOAD_BYTES } from '../../base/size-limits.ts'
+import { MAX_YAML_DOCUMENTS, TOO_MANY_DOCUMENTS, yamlExcess } from '../../base/structure-limits.ts'
 import { KobeError } from '../../client/errors.ts'
-import { type FieldPath, type ParsedFile, parseAllYaml, tooLarge, type UserFile } from '../../client/user-file.ts'
+import { type FieldPath, type ParsedFile, refuseExcess, tooLarge, type UserFile } from '../../client/user-file.ts'
+import { parseAllYaml } from '../../client/user-yaml.ts'
 import { yamlToJson } from '../../embedded-kubernetes/control-plane/index.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { collectionPath, withQuery } from '../../kube/client/request-path.ts'
@@ -34,6 +38,10 @@ export async function findManifests(file: UserFile, kinds: readonly string[]): P
   if (sizeOf(documents.filter(({ text }) => !LIST_ITEMS.test(text))) > MAX_UPLOAD_BYTES)
     throw tooLarge(what, MAX_UPLOAD_BYTES, `pass fewer objects at a time, or ${SHRINK_TEMPLATE}`)
   if (sizeOf(documents) > MAX_FILE_BYTES) throw tooLarge(what, MAX_FILE_BYTES, 'leave the other kinds out of the List')
+  // The documents are parsed one by one, so the limit on items is also checked for all of them together.
+  const { Lexer } = await import('yaml')
+  const excess = documents.length > 1 && yamlExcess(new Lexer().lex(documents.map(({ text }) => text).join('')))
+  if (excess) throw new KobeError('config', `${what} ${excess.problem}`, { fix: 'check that it is the right file' })
   return (await Promise.all(documents.map(parseManifests)))
     .flat()
     .flatMap(({ value }) => (Array.isArray(value['items']) ? value['items'].filter(isRecord) : [value]))
@@ -49,11 +57,14 @@ const LIST_ITEMS = /^items:|"items"\s*:/m
 const DOCUMENT_START = /(?<![^\n])(?:%.*\n){0,9}---(?![^ \t\n])/g
 
 function splitDocuments({ name, text }: UserFile): Required<UserFile>[] {
-  const starts = [0, ...Array.from(text.matchAll(DOCUMENT_START), ({ index }) => index)]
+  const starts = [0]
+  for (const { index } of text.matchAll(DOCUMENT_START))
+    if (starts.push(index) > MAX_YAML_DOCUMENTS + 1)
+      refuseExcess({ name, text }, { offset: index, problem: TOO_MANY_DOCUMENTS })
   let lines = 0
   return starts.map((start, index) => {
     const part = { name, text: text.slice(start, starts[index + 1]), linesBefore: lines }
-    for (let at = part.text.indexOf('\n'); at >= 0; at = part.text.indexOf('\n', at + 1)) lines += 1
+    lines += countLines(part.text)
     return part
   })
 }
@@ -63,11 +74,14 @@ function splitDocuments({ name, text }: UserFile): Required<UserFile>[] {
  * apply`: `no` is false, and `0644` is 420.
  */
 async function parseManifests(file: UserFile): Promise<ParsedFile[]> {
-  const { linesBefore = 0 } = file
+  const position = { offset: 0, lines: file.linesBefore ?? 0 }
   const read = (await parseAllYaml(file)).map(async ({ document, mistake }) => {
     const [start = 0, , end] = document.range ?? []
-    // The earlier documents are replaced with spaces, so that errors keep their line and column numbers.
-    const text = file.text.slice(0, start).replace(/[^\n]/g, ' ') + file.text.slice(start, end)
+    position.lines += countLines(file.text.slice(position.offset, start))
+    position.offset = start
+    const linesBefore = position.lines
+    // The first line keeps its indentation, on which the meaning of the following lines depends.
+    const text = ' '.repeat(start - 1 - file.text.slice(0, start).lastIndexOf('\n')) + file.text.slice(start, end)
     const json = await yamlToJson(text).catch((cause: unknown) => {
       throw new KobeError('config', `${file.name} cannot be parsed`, {
         why: errorMessage(cause).replace(/(?<=^line )\d+/, (line) => String(linesBefore + Number(line))),

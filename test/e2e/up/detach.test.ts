@@ -1,11 +1,12 @@
 /** A script that starts Kobe, uses it and stops it. The tests share one state directory, and run in order. */
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
+import { identify } from '../../../src/backends/embedded/processes/process-identity.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
 import { shell, shellOk } from '../../support/harness/shell.ts'
@@ -24,6 +25,27 @@ describe('kobe up --detach', { timeout: 240_000 }, () => {
     expect(result.code).not.toBe(0)
     expect(result.stderr).toMatch(new RegExp(`${port}.*Kobe did not start; its log is \\S+up\\.log`, 's'))
     expect(readFileSync(join(kobe.stateDir, 'up.log'), 'utf8')).toContain(String(port))
+  })
+
+  test.each(['SIGTERM', 'SIGKILL'] as const)('a start that gets %s leaves no process', async (signal) => {
+    const own = createTestKobe()
+    onTestFinished(() => own.dispose())
+    // The start cannot finish, because the member waits for a gate that never passes.
+    const spec = { size: 1, readinessGates: [{ type: 'CRDExists', name: 'nope.example.com' }] }
+    writeFileSync(join(own.dir, 'pool.json'), JSON.stringify({ kind: 'ClusterPool', spec }))
+    const args = [join(ROOT, 'bin', 'kobe.js'), ...UP.split(' ').slice(1), '--pool-file=pool.json']
+    const starter = start(NODE, args, { cwd: own.dir, env: own.env })
+    const member = join(own.stateDir, 'members', 'pool-ci-small-1', 'ready.json')
+    await eventually('a member runs', 60_000, async () => existsSync(member))
+    const pids = [
+      JSON.parse(readFileSync(join(own.stateDir, 'up.json'), 'utf8')).pid,
+      JSON.parse(readFileSync(member, 'utf8')).process.pid,
+    ]
+    starter.child.kill(signal)
+    await starter.exited
+    await eventually('its processes have ended', 45_000, async () =>
+      (await Promise.all(pids.map(identify))).every((found) => found === undefined),
+    )
   })
 
   test('two starts at once give one Kobe, and a client that came first waits for it', async () => {

@@ -8,7 +8,8 @@ import { API_VERSION } from '../../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { MAX_UPLOAD_BYTES } from '../../../base/size-limits.ts'
 import type { Input } from '../../../client/api.ts'
-import { type FieldPath, mappingAt, type ParsedFile, parseYaml, readUserFile } from '../../../client/user-file.ts'
+import { type FieldPath, mappingAt, type ParsedFile, readUserFile } from '../../../client/user-file.ts'
+import { parseYaml } from '../../../client/user-yaml.ts'
 import type { CommandContext } from '../../define-command.ts'
 
 export type ClusterDescription = Input<'createCluster'>['body']

@@ -13,6 +13,7 @@ import {
 import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../../host/listener-options.ts'
 import { POOL_CHOICE_OPTIONS, poolChoice } from '../../local-kobe/pool-choice.ts'
 import type { Demo } from '../../local-kobe/screen.ts'
+import { endWithStarter } from '../../local-kobe/starter.ts'
 import type { UpOptions } from '../../local-kobe/up-options.ts'
 
 export const upCommand = defineCommand({
@@ -33,7 +34,7 @@ export const upCommand = defineCommand({
     '',
     'With --detach, the command returns when Kobe is ready and leaves it running until `kobe down`. If Kobe is already running',
     'in the state directory, the command waits until the running Kobe is ready, changes nothing, and names the options that',
-    'it could not apply.',
+    'it could not apply. If the start fails or the command is interrupted, no process is left.',
   ].join('\n'),
   examples: [
     ['kobe up', 'state in ./.kobe, ports 7080 and 7443'],
@@ -82,6 +83,7 @@ export const upCommand = defineCommand({
       const { runDetached } = await import('../../local-kobe/detach.ts')
       return await runDetached(options, foregroundFlags(input), context)
     }
+    endWithStarter(options.stateDir)
     const { runUp } = await import('./up.ts')
     await runUp(options, context)
     return undefined

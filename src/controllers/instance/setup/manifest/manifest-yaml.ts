@@ -5,15 +5,18 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import {
   Composer,
+  type CST,
   type Document,
   type ErrorCode,
   isAlias,
+  Lexer,
   LineCounter,
   Parser,
   type Tags,
   visit,
   type YAMLError,
 } from 'yaml'
+import { MAX_NESTING, TOO_DEEP } from '../../../../base/structure-limits.ts'
 
 const DROPPED_TAGS = new Set(['binary', 'omap', 'pairs', 'set', 'timestamp'].map((name) => `tag:yaml.org,2002:${name}`))
 const BOOLEAN_TAG = 'tag:yaml.org,2002:bool'
@@ -45,16 +48,30 @@ const TURN_CHARACTERS = 64 * 1024
 /** Yields every document of a YAML text in order, including empty ones. */
 export async function* readYaml(text: string): AsyncGenerator<YamlDocument, void, undefined> {
   const lines = new LineCounter()
-  const tokens = new Parser(lines.addNewLine).parse(text)
+  const parser = new Parser(lines.addNewLine)
   const composer = new Composer({ schema: 'yaml-1.1', merge: true, customTags: kubectlTags, logLevel: 'error' })
   let turnEnds = TURN_CHARACTERS
-  for (const document of composer.compose(tokens)) {
+  for (const document of composer.compose(tokensOf(text, parser, lines))) {
     yield evaluated(document, lines)
     const end = document.range[2]
     if (end < turnEnds) continue
     turnEnds = end + TURN_CHARACTERS
     await nextTurn()
   }
+  if (isTooDeep(parser)) yield { valid: false, reason: `line ${lines.linePos(parser.offset).line}: it ${TOO_DEEP}` }
+}
+
+/** Each level of nesting keeps at most two tokens of the parser open. */
+const isTooDeep = ({ stack }: Parser): boolean => stack.length > 2 * MAX_NESTING
+
+/** Parses the text, and stops where it is nested too deeply, because a megabyte of brackets would take a gigabyte. */
+function* tokensOf(text: string, parser: Parser, lines: LineCounter): Generator<CST.Token> {
+  lines.addNewLine(0)
+  for (const lexeme of new Lexer().lex(text)) {
+    yield* parser.next(lexeme)
+    if (isTooDeep(parser)) return
+  }
+  yield* parser.end()
 }
 
 function evaluated(document: Document.Parsed, lines: LineCounter): YamlDocument {

@@ -168,3 +168,10 @@ test('the second member of a pool with many addons parses none of them', async (
   const parsed = await Promise.all([...texts, ...texts].map(parse))
   expect(new Set(parsed).size).toBe(texts.length)
 })
+
+test('a manifest of nothing but brackets is refused where it gets too deep', async () => {
+  expect(await parseManifest(`# first\nx: ${'['.repeat(1_000_000)}`)).toEqual({
+    valid: false,
+    reason: expect.stringContaining('line 2: it is nested deeper than the limit of 200 levels'),
+  })
+})
