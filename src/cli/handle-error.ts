@@ -1,6 +1,7 @@
 /** Turns the error that ended a command into a message on stderr and an exit code. */
 
 import { EngineError } from '../backends/embedded/container-engine/engine.ts'
+import { engineDiskFullMessage, memberMessageKind, NO_SPACE } from '../backends/embedded/member-messages.ts'
 import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'
 import { interruptCode } from './interrupt.ts'
@@ -18,7 +19,7 @@ interface ErrorOutput {
 /** Prints the error and returns the exit code. */
 export function handleError(error: unknown, { format, stderr, signal }: ErrorOutput): number {
   const known = asUserError(error)
-  if (known !== undefined) return report(known, format, stderr)
+  if (known !== undefined) return report(namingFullDisk(known), format, stderr)
   if (signal.aborted) {
     stderr.write(format === 'json' ? `${JSON.stringify({ error: 'interrupted' })}\n` : 'interrupted\n')
     return interruptCode(signal)
@@ -34,11 +35,30 @@ export function handleError(error: unknown, { format, stderr, signal }: ErrorOut
 export function asUserError(error: unknown): UserError | undefined {
   if (error instanceof UserError) return error
   if (error instanceof KobeError) return userErrorOf(error)
-  if (error instanceof EngineError) return new UserError(error.message, { fix: error.fix, cause: error })
+  if (error instanceof EngineError) {
+    const message = NO_SPACE.test(error.message) ? engineDiskFullMessage(error.message) : error.message
+    return new UserError(message, { fix: error.fix, cause: error })
+  }
   if (error instanceof ConfigError) return new UserError(error.message, { exitCode: EXIT.usage, cause: error })
   const fix =
     error instanceof Error && 'syscall' in error && 'code' in error ? FILE_SYSTEM_FIXES[String(error.code)] : undefined
   return fix === undefined ? undefined : new UserError((error as Error).message, { fix, cause: error })
+}
+
+const FULL_DISKS: Readonly<Record<string, Pick<UserError, 'message' | 'fix'>>> = {
+  EngineDiskFull: {
+    message: 'the disk of the container engine is full',
+    fix: 'free some space there, for example with `docker system prune` or `podman system prune`, or enlarge that disk',
+  },
+  DiskFull: { message: "the disk of Kobe's state is full", fix: 'free some space on that disk, and try again' },
+}
+
+/** Moves a full disk from the details of an error to its first line, whichever command has failed because of it. */
+function namingFullDisk(error: UserError): UserError {
+  const details = [error.message, error.why].filter(Boolean).join(': ')
+  const disk = FULL_DISKS[memberMessageKind(details) ?? '']
+  if (disk === undefined) return error
+  return new UserError(disk.message, { ...error, why: details.replace(`${disk.message}: `, ''), fix: disk.fix })
 }
 
 /** The advice for each file system error code that indicates a problem with the machine, and not a bug in Kobe. */

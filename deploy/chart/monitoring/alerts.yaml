@@ -49,6 +49,15 @@ groups:
           summary: A certificate of Kobe ends within 14 days.
           description: The certificate `{{ $labels.certificate }}` has {{ $value | humanizeDuration }} left.
           runbook_url: docs/reference/alerts.md#kobecertificateexpiring
+      # Kobe needs 8 MiB to start.
+      - alert: KobeDiskFull
+        expr: min by (job, namespace) (kobe_disk_free_bytes) < 8 * 1024 * 1024
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of Kobe's state is full.
+          description: It has {{ $value | humanize1024 }}B left. Leases can be neither made nor released once it has none.
+          runbook_url: docs/reference/alerts.md#kobediskfull
 
   - name: kobe-pools
     rules:

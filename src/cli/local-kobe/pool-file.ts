@@ -66,11 +66,10 @@ export async function readPoolFile(path: string, placement: Placement): Promise<
     mistakeIn(stored) {
       const why = failureOf(stored)
       if (why === undefined) return undefined
-      // These two failures are not blamed on the file, because the download mirror or the container engine may be at
+      // These failures are not blamed on the file, because the download mirror, a disk or the container engine may be at
       // fault. Their messages carry their own advice.
       const kind = memberMessageKind(why)
-      if (kind === 'VersionUnavailable' || kind === 'ContainerEnded')
-        return new UserError('the cluster did not start', { why })
+      if (kind !== undefined && kind !== 'SlowStart') return new UserError('the cluster did not start', { why })
       const { message } = source.mistake(fieldNamedIn(why, stored), 'does not work')
       return new UserError(message, { why, fix: 'correct the file, and run the command again' })
     },

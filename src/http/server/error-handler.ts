@@ -1,7 +1,7 @@
 /** Turns whatever a route throws into an error response, and logs server errors. */
 
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { isKubeError } from '../../kube/errors.ts'
+import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
 import { ApiError, type ApiErrorReason, errorBody, invalidRequest } from '../errors.ts'
 
@@ -47,12 +47,28 @@ export function reportError(error: unknown, request: FastifyRequest, reply: Fast
   return apiError
 }
 
-/** Tells the caller if the host cluster is out of storage, because the caller may be able to fix that. */
+/**
+ * Names a lack of storage in the headline, whichever step has met it, because the caller may be able to fix that. The
+ * reason stays, so that clients retry as before.
+ */
 function withStorageHint(error: ApiError): ApiError {
-  if (!isKubeError(error.cause) || error.cause.details.status !== INSUFFICIENT_STORAGE) return error
-  const detail =
-    'The host cluster cannot store anything: its disk is full, or it has reached its storage limit. Free some space and retry'
-  return new ApiError(error.reason, { ...error.details, detail, cause: error.cause })
+  const { cause } = error
+  const words = isKubeError(cause) ? storageProblem(cause) : undefined
+  return words === undefined ? error : new ApiError(error.reason, { ...error.details, ...words, cause })
+}
+
+/** The API servers tell their storage errors apart only by their text. */
+function storageProblem({ message, details }: KubeError): { error: string; detail: string } | undefined {
+  if (/database space exceeded|would pass the limit/.test(message))
+    return {
+      error: "The storage of Kobe's host cluster has reached its limit",
+      detail: 'The host cluster cannot store anything. Delete objects there to make room, and retry',
+    }
+  if (details.status !== INSUFFICIENT_STORAGE) return undefined
+  return {
+    error: `The disk of Kobe's state is full${/I\/O error/.test(message) ? ', or has failed' : ''}`,
+    detail: 'The host cluster cannot store anything. Free some space on that disk, and retry',
+  }
 }
 
 const INSUFFICIENT_STORAGE = 507

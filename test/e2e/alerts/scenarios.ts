@@ -33,6 +33,7 @@ const UNAVAILABLE = 'kobe_cluster_nodes_unavailable{cluster="prod",managed_clust
 const AUTO_FROZEN = 'kobe_cluster_auto_frozen{cluster="prod",managed_cluster="prod"}'
 const WAITING = 'kobe_cluster_nodes_waiting{cluster="prod",managed_cluster="prod"}'
 const BLOCKED = 'kobe_cluster_work_blocked{cluster="prod",managed_cluster="prod"}'
+const DISK = 'kobe_disk_free_bytes{disk="state"}'
 const CERTIFICATE = 'kobe_certificate_remaining_seconds{certificate="serving"}'
 const DAY = 86_400
 
@@ -100,6 +101,10 @@ export const SCENARIOS: Readonly<Record<string, Readonly<Record<'fires' | 'silen
     silent: [
       { when: 'a certificate is renewed in time', series: { [CERTIFICATE]: during(0, 40, 29 * DAY, 365 * DAY) } },
     ],
+  },
+  KobeDiskFull: {
+    fires: [{ when: 'the disk has no space left', series: { [DISK]: 0 } }],
+    silent: [{ when: 'the disk is full for a minute', series: { [DISK]: during(9, 10, 0, 2 ** 30) } }],
   },
   KobePoolCreationFailing: {
     fires: [

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/harness/kobe.ts'
@@ -57,6 +57,19 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     await fill()
     await eventually('the cause is printed', 30_000, async () => running.output().includes('is full'))
     expect(await kobe.cliOk('status')).toMatch(/^error: The disk of Kobe's state is full/)
+    const { endpoint } = JSON.parse(readFileSync(join(kobe.stateDir, 'client.json'), 'utf8'))
+    expect(await (await fetch(`${endpoint}/metrics`)).text()).toContain('kobe_disk_free_bytes{disk="state"} 0\n')
+    // Small writes may still fit into the part of the write-ahead log that exists.
+    await eventually('a lease names the disk', 60_000, async () => {
+      const { stderr } = await kobe.cli(
+        'lease',
+        'ci-small',
+        '--print',
+        '--wait-timeout=1s',
+        `--metadata=a=${'x'.repeat(100_000)}`,
+      )
+      return /^kobe: The disk of Kobe's state is full/m.test(stderr)
+    })
     expect(await kobe.cli('doctor')).toMatchObject({ code: 13, stdout: expect.stringContaining('DiskFull') })
     running.child.kill('SIGINT')
     expect(await running.exited, running.output()).toBe(0)

@@ -13,7 +13,7 @@ import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { callEngine, causeIn, EngineError } from '../container-engine/engine.ts'
 import type { MemberObservation } from '../lifecycle/member-plan.ts'
 import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
-import { containerEndedMessage } from '../member-messages.ts'
+import { containerEndedMessage, engineDiskFullMessage, memberMessageKind, NO_SPACE } from '../member-messages.ts'
 import type { DetachedProcesses } from '../processes/detached-process.ts'
 import { identify, type ProcessIdentity, signalProcess } from '../processes/process-identity.ts'
 import { livingProcess } from '../processes/process-runner.ts'
@@ -177,8 +177,14 @@ async function recordReady(
 async function describeEnd(folder: MemberFolder, record: LaunchedRecord): Promise<MemberObservation> {
   const log = (await readTextIfThere(join(folder.path, memberFile.log))) ?? ''
   const cause = causeIn(log) ?? record.lastCrash?.message
-  const message = cause === undefined ? 'its container was stopped' : containerEndedMessage(cause + flagHint(record))
+  const message = cause === undefined ? 'its container was stopped' : endMessage(cause, log, record)
   return { liveness: 'Absent', failure: { launch: record.launch.id, code: 'ContainerEnded', message } }
+}
+
+function endMessage(cause: string, log: string, record: LaunchedRecord): string {
+  if (memberMessageKind(cause) === 'EngineDiskFull') return cause
+  // A program may have met the full disk before the one that ended the container, so the whole log counts.
+  return NO_SPACE.test(log) ? engineDiskFullMessage(cause) : containerEndedMessage(cause + flagHint(record))
 }
 
 /**

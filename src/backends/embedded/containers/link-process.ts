@@ -9,15 +9,18 @@ import { once } from 'node:events'
 import { globSync } from 'node:fs'
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
 import { Duplex, Readable, type Writable } from 'node:stream'
 import { errorMessage } from '../../../base/error-message.ts'
 import { tarOf } from '../../../net/tar.ts'
 import { PACKAGE_ROOT } from '../../../package-root.ts'
-import { commandOf, remoteAddress } from '../container-engine/engine.ts'
+import { causeIn, commandOf, remoteAddress } from '../container-engine/engine.ts'
 import { hasMysqlProfile } from '../container-engine/examine-engine.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
+import { engineDiskFullMessage, NO_SPACE, NODE_DISK_MIB } from '../member-messages.ts'
+import { readTextIfThere } from '../records/atomic-file.ts'
 import { openMemberFolder } from '../records/member-folder.ts'
-import { NODE_CONTAINER } from '../records/member-record.ts'
+import { memberFile, NODE_CONTAINER } from '../records/member-record.ts'
 import type { NodeStart } from '../records/node-link.ts'
 import {
   AWAITED_HEADER,
@@ -28,7 +31,7 @@ import {
   watchSilence,
   widenWindow,
 } from '../records/node-link.ts'
-import { labelsOf, nodeOf, removeContainers, runArguments } from './node-container.ts'
+import { freeVolumeMib, labelsOf, nodeOf, removeContainers, runArguments } from './node-container.ts'
 import { registryFiles } from './registry-files.ts'
 
 const CHECK_EVERY_MS = 2_000
@@ -52,10 +55,29 @@ async function ownRecord(): Promise<LaunchedRecord | undefined> {
   return record?.launch && record.launch.id === launchId ? { ...record, launch: record.launch } : undefined
 }
 
+/** The exit code of the start script after one of the node's programs has ended. A container that is removed has another. */
+const FAILED_IN_CONTAINER = 1
+
+/**
+ * Adds a last line to the log if the engine's disk is too small for a cluster. The programs in the container often do
+ * not say so: etcd, for one, ends with "failed to create WAL".
+ */
+async function noteFullDisk(record: LaunchedRecord): Promise<void> {
+  const cause = causeIn((await readTextIfThere(join(path, memberFile.log))) ?? '')
+  const needed = NODE_DISK_MIB * (1 + (nodeOf(record).upstream?.workers ?? 0))
+  // Any other failure of the measurement is dropped, because the log already ends with the container's own cause.
+  const free = await freeVolumeMib(record).catch((error: unknown) => (NO_SPACE.test(errorMessage(error)) ? 0 : needed))
+  const figures = `it has ${free} MiB free, and this cluster needs about ${needed} MiB besides its images`
+  if (free < needed) process.stderr.write(`${engineDiskFullMessage(`${figures} (${cause})`)}\n`)
+}
+
 function startClient(record: LaunchedRecord): Client {
   const { engine } = nodeOf(record)
   const client = spawn(...commandOf(engine, runArguments(record)), { stdio: ['pipe', 'pipe', 'inherit'] })
-  client.on('exit', (code) => process.exit(code ?? 1))
+  client.on('exit', async (code) => {
+    if (code === FAILED_IN_CONTAINER) await noteFullDisk(record)
+    process.exit(code ?? 1)
+  })
   process.on('exit', () => client.kill('SIGKILL'))
   const end = (): void => {
     client.stdin.destroy()

@@ -11,6 +11,7 @@ import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
 import { CorruptRecordError, type MemberRecord, memberFile, type NodeSettings } from '../records/member-record.ts'
 
 const REMOVAL_TIMEOUT_MS = 20_000
+const MEASURE_TIMEOUT_MS = 8_000
 
 export const stateLabel = ({ stateDir, owner }: NodeSettings): string =>
   `${GROUP}/state=${stateDir}${owner ? `#${owner}` : ''}`
@@ -60,6 +61,22 @@ export function runArguments(record: LaunchedRecord): string[] {
     '0',
     ...(upstream ? ['etcd', ...CONTROL_PROGRAMS] : []),
   ]
+}
+
+/**
+ * Returns the free space on the disk of the engine's volumes, in MiB. A container measures it, because the engine may
+ * be on another machine, and neither Docker nor Podman reports it.
+ * @throws EngineError if that container cannot run.
+ */
+export async function freeVolumeMib(record: LaunchedRecord): Promise<number> {
+  const { engine, architecture, image } = nodeOf(record)
+  const args = [
+    ...['run', '--rm', '--pull=never', '--network=none', '--entrypoint=df', volume(record)],
+    ...labelsOf(record).map((label) => `--label=${label}`),
+    ...(architecture ? [`--platform=linux/${architecture}`] : []),
+    ...[image, '--block-size=1M', '--output=avail', '/var'],
+  ]
+  return Number((await callEngine(engine, args, { timeoutMs: MEASURE_TIMEOUT_MS })).split('\n').at(-1))
 }
 
 /** Quotes one field of a `--mount` value. That value is a line of CSV, and a path in it may contain commas. */

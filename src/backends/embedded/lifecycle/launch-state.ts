@@ -3,6 +3,7 @@
 import { codeOf } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { isEngineName } from '../container-engine/engine.ts'
+import { noSpaceMessage } from '../member-messages.ts'
 import type { MemberRecord, Storage } from '../records/member-record.ts'
 
 export interface LaunchState {
@@ -40,7 +41,7 @@ export function memberUrl(record: MemberRecord): string {
 type Advice = (path: string) => string
 
 const adviceOf: Readonly<Record<string, Advice>> = {
-  ENOSPC: (path) => `no space left for ${path}: free some space on that disk`,
+  ENOSPC: noSpaceMessage,
   EDQUOT: (path) => `the disk quota for ${path} is used up: free some space`,
   EACCES: (path) => `cannot write to ${path}: give this user write permission`,
   EPERM: (path) => `cannot write to ${path}: give this user write permission`,

@@ -1,5 +1,7 @@
 /** Explains why a control plane could not start and what to do. Members load this file, so it imports nothing heavy. */
+
 import { errorMessage } from '../../../base/error-message.ts'
+import { noSpaceMessage } from '../member-messages.ts'
 import type { FailureCode, MemberRecord } from '../records/member-record.ts'
 import { memberFile } from '../records/member-record.ts'
 
@@ -60,7 +62,7 @@ function messageOf(code: FailureCode, record: MemberRecord, folder: string): str
     case 'PortTaken':
       return portTaken(record)
     case 'NoSpace':
-      return `no space left for ${folder}: free some space on that disk`
+      return noSpaceMessage(folder)
     case 'NoPermission':
       return `cannot write to ${folder}: give this user write permission`
     case 'StorageCorrupt':

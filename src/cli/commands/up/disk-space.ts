@@ -54,7 +54,7 @@ export function watchDiskSpace(path: string, report: (message: string, full: boo
   return () => clearInterval(timer)
 }
 
-function freeBytes(path: string): number {
+export function freeBytes(path: string): number {
   try {
     const { blocks, bavail, bfree, bsize } = statfsSync(path)
     // ramfs and some FUSE file systems report a size of 0, which is treated as unlimited. For root, the reserved blocks count as free.

@@ -16,6 +16,7 @@ import { processEnv, readChartSettings } from '../../../config.ts'
 import { createLoginLinks } from '../../../http/page/login-links.ts'
 import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
+import { createDiskMetric } from '../../../operator/disk-metric.ts'
 import { startOperator } from '../../../operator/operator.ts'
 import { openBackends } from '../../../operator/start/backends.ts'
 import { createOperatorLog } from '../../../operator/start/operator-log.ts'
@@ -44,7 +45,7 @@ import { readSettings, type UpSettings } from '../../local-kobe/settings.ts'
 import { printingSetupWarnings } from '../../local-kobe/setup-warnings.ts'
 import { servingFlags, type UpContext, type UpOptions } from '../../local-kobe/up-options.ts'
 import { type OnStop, withStops } from '../../local-kobe/with-stops.ts'
-import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
+import { BYTES_TO_START, diskAttention, diskFullError, freeBytes, watchDiskSpace } from './disk-space.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
 import { choosePorts } from './ports.ts'
 import { seedAndServe } from './serve.ts'
@@ -190,6 +191,7 @@ async function startParts(
     throw listenError(error, ports)
   })
   onStop(() => operator.stop())
+  createDiskMetric(operator.registry, () => freeBytes(dir.path))
 
   const simulation = await startSimulation(options, client, log)
   onStop(() => simulation?.stop())

@@ -202,10 +202,7 @@ async function serveOnDemand(
     const pool = operator?.caches.pools.list()[0]
     const mistake = pool && mistakeIn(pool, chosen)
     if (mistake !== undefined) throw mistake
-    const step = operator?.caches.instances
-      .list()
-      .map(({ status }) => status?.message)
-      .find((message) => memberMessageKind(message) === 'SlowStart')
+    const step = stepOfStart(operator?.caches.instances.list().map(({ status }) => status?.message))
     // Without a pool file, the operator's message is always replaced, because its advice about the pool's size and
     // queue concerns settings that the user cannot change.
     if (chosen && step === undefined) return answer
@@ -217,6 +214,16 @@ async function serveOnDemand(
     }
   }
   return { ...api, call: call as KobeApi['call'] }
+}
+
+/**
+ * Returns what a slow start is waiting for, given the members' messages.
+ * @throws UserError if a disk is full. A member waits for space, but nobody is going to free any during this command.
+ */
+function stepOfStart(messages: readonly (string | undefined)[] = []): string | undefined {
+  const why = messages.find((message) => memberMessageKind(message) === 'DiskFull')
+  if (why !== undefined) throw new UserError('the cluster did not start', { why })
+  return messages.find((message) => memberMessageKind(message) === 'SlowStart')
 }
 
 function mistakeIn(pool: ClusterPool, file: LocalParts['chosen']): Error | undefined {
