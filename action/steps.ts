@@ -42,6 +42,7 @@ interface Held {
   /** Absent while the request waits. */
   readonly bound?: UsableLease
   readonly isStrict?: boolean
+  readonly failOnNoEffect?: boolean
 }
 
 /** The `source` of a Kobe that was started for the job. */
@@ -77,7 +78,8 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const keepFor = runner.input('keep-on-failure')
   if (keepFor !== undefined) durationOf('keep-on-failure', keepFor)
   const { target, ...local } = await chooseServer(runner, folder, signal)
-  const settings = { target, audience: runner.input('audience'), keepFor, idleTimeoutMs, jobPid: runner.jobPid }
+  const ending = { keepFor, failOnNoEffect: isOn(runner, 'fail-on-no-effect') }
+  const settings = { target, audience: runner.input('audience'), ...ending, idleTimeoutMs, jobPid: runner.jobPid }
   const api = connect(runner, settings)
   const leftMs = countDown(waitTimeoutMs)
   const pool = runner.input('pool') ?? (await onlyPool(api, signal))
@@ -223,10 +225,12 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
   const loss = read(folder, LOSS).trim() || (await findLoss(runner, api, held))
   const say = (level: 'error' | 'warning' | 'info') => (line: string) => runner.report(level, line)
   const levels = { fail: say('error'), warn: say('warning'), inform: say('info') }
-  const { bound, isStrict } = held
+  const { bound, isStrict, failOnNoEffect } = held
   const told = new Set<string>()
   const failure =
-    loss === undefined && bound !== undefined && (await reportSimulation(bound, levels, { isStrict, told }))
+    loss === undefined &&
+    bound !== undefined &&
+    (await reportSimulation(bound, levels, { isStrict, failOnNoEffect, told }))
   const status = failure && runner.input('job-status') !== 'cancelled' ? 'failure' : runner.input('job-status')
   const isKept = loss === undefined && (await afterFailure(runner, api, folder, { ...held, status, told }))
   rmSync(join(folder, HELD))

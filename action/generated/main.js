@@ -1934,6 +1934,7 @@ function guestOf(lease, signal) {
 // src/api/simulation-report.ts
 const SIMULATION_REPORT_PATH = "/simulation";
 const NO_CONTROLLER = "NoController";
+const NO_EFFECT = "NoEffect";
 // src/cli/commands/with-lease/simulation-report.ts
 const LIMITS = {
 	timeoutMs: 2 * {
@@ -1981,15 +1982,32 @@ async function isStrictCluster(lease, signal) {
 const STRICT_FAILURES = {
 	podCannotStart: "a pod could not start, which fails a job on a strict cluster",
 	brokenReference: "a reference leads nowhere, and the cluster is set to fail a job for that",
-	noVerdict: "not every pod was checked, which fails a job on a strict cluster"
+	noVerdict: "not every pod was checked, which fails a job on a strict cluster",
+	noEffect: "the job has used a feature without effect, and is set to fail for that",
+	unread: "the cluster's features without effect could not be read, and the job is set to fail for those"
 };
-async function reportSimulation(lease, levels, { isStrict, signal, told = new Set() }) {
+async function reportSimulation(lease, levels, { isStrict, failOnNoEffect, signal, told = new Set() }) {
 	const report = await readFinalReport(lease, signal);
-	if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`);
-	if (report === void 0 || report instanceof KobeError) return isStrict ? "noVerdict" : void 0;
-	if (printReport(report, levels, told)) return "podCannotStart";
+	if (report === void 0 || report instanceof KobeError) return withoutReport(report, levels, {
+		isStrict,
+		failOnNoEffect
+	});
+	const fatal = failOnNoEffect ? report.passed.filter(({ reason }) => reason === NO_EFFECT) : [];
+	const hasStopped = printReport({
+		...report,
+		passed: report.passed.filter((one) => !fatal.includes(one))
+	}, levels, told);
+	for (const line of describe(fatal, told)) levels.fail(line);
+	if (hasStopped) return "podCannotStart";
 	if (report.failOnReferences && report.references?.length) return "brokenReference";
+	if (fatal.length > 0) return "noEffect";
 	return report.strict && report.isIncomplete ? "noVerdict" : void 0;
+}
+function withoutReport(error, { warn }, { isStrict, failOnNoEffect }) {
+	if (error !== void 0) warn(`the cluster's warnings could not be read: ${error.message}`);
+	else if (failOnNoEffect) warn("nothing was checked for features without effect, because only embedded clusters report them");
+	if (isStrict) return "noVerdict";
+	return failOnNoEffect && error !== void 0 ? "unread" : void 0;
 }
 function printReport(report, { fail, warn, inform }, told) {
 	const { notice, strict, isIncomplete, passed, references = [] } = report;
@@ -2880,10 +2898,14 @@ async function lease(runner, given, signal) {
 	const keepFor = runner.input("keep-on-failure");
 	if (keepFor !== void 0) durationOf("keep-on-failure", keepFor);
 	const { target, ...local } = await chooseServer(runner, folder, signal);
+	const ending = {
+		keepFor,
+		failOnNoEffect: isOn(runner, "fail-on-no-effect")
+	};
 	const settings = {
 		target,
 		audience: runner.input("audience"),
-		keepFor,
+		...ending,
 		idleTimeoutMs,
 		jobPid: runner.jobPid
 	};
@@ -3084,10 +3106,11 @@ async function finish(runner, folder, held) {
 		warn: say("warning"),
 		inform: say("info")
 	};
-	const { bound, isStrict } = held;
+	const { bound, isStrict, failOnNoEffect } = held;
 	const told = new Set();
 	const failure = loss === void 0 && bound !== void 0 && await reportSimulation(bound, levels, {
 		isStrict,
+		failOnNoEffect,
 		told
 	});
 	const status = failure && runner.input("job-status") !== "cancelled" ? "failure" : runner.input("job-status");

@@ -16,6 +16,14 @@ export const ASSUMED_PRESENT = 'AssumedPresent'
 export const ASSUMED_READY = 'AssumedReady'
 export const NO_CONTROLLER = 'NoController'
 export const BROKEN_REFERENCE = 'BrokenReference'
+/** The reason of a finding about a feature that a job has used, but that does nothing in this cluster. */
+export const NO_EFFECT = 'NoEffect'
+
+/** What a client is told when it writes a NetworkPolicy that nothing enforces, and what the job is told at its end. */
+export const UNENFORCED_POLICY = {
+  warning: 'nothing enforces NetworkPolicies in this cluster, so this policy blocks no traffic',
+  finding: 'nothing enforces NetworkPolicies here, so all traffic was allowed',
+}
 
 /** The maximum number of findings that each source of a report keeps. A list that joins several sources can be longer. */
 export const MAX_FINDINGS = 1000

@@ -64,6 +64,7 @@ export interface OptionValues {
   readonly ensure?: boolean
   readonly exitOnFreeze?: boolean
   readonly failOnLeftOut?: boolean
+  readonly failOnNoEffect?: boolean
   readonly failOnReferences?: boolean
   readonly file?: readonly string[] | string
   readonly fleet?: string

@@ -135,6 +135,7 @@ function createCore(
     containers: options.containers,
     controllers: options.controllers,
     issuer: options.serviceAccountIssuer,
+    onNetworkPolicy: options.onNetworkPolicy,
     serviceRange,
     admissionPlugins: {
       OwnerReferencesPermissionEnforcement: false,

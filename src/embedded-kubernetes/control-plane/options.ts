@@ -83,6 +83,11 @@ export interface ControlPlaneOptions {
    */
   readonly simulationReport?: (isFinal: boolean) => Promise<object>
   /**
+   * Called before a NetworkPolicy is created or updated. Returns the warning for the client if nothing would enforce
+   * the policy.
+   */
+  readonly onNetworkPolicy?: (write: { namespace: string; name: string; dryRun: boolean }) => string | undefined
+  /**
    * Set this if pods run in real containers. The server then mounts ServiceAccount tokens into pods, and forwards
    * requests to their kubelet and their Services.
    */

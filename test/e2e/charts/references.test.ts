@@ -46,6 +46,17 @@ const suggestedFlags = (output: string): string => /`(--[^`]+)`/.exec(output)![1
 const all = (isWrong: boolean) =>
   Object.entries(CASES).flatMap(([name, { make }]) => make(isWrong ? name : `${name}-twin`, isWrong))
 
+test.runIf(needs('kubectl'))('a NetworkPolicy is warned of at once, and fails the job only if asked to', async () => {
+  const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'deny' }, spec: {} }
+  const script = `kubectl create -f ${OBJECTS}; kubectl delete networkpolicy deny`
+  const warned = await job('', [policy], script)
+  expect(warned.output).toMatch(/Warning: nothing enforces.*kobe: warning: NoEffect: .*NetworkPolicy default.deny/s)
+  const failed = await job('--fail-on-no-effect', [policy], script)
+  expect(failed.output).toContain('kobe: error: NoEffect')
+  const dry = await job('--fail-on-no-effect', [policy], `kubectl create -f ${OBJECTS} --dry-run=server`)
+  expect([warned.code, failed.code, dry.code]).toEqual([0, 1, 0])
+})
+
 describe.runIf(needs('kubectl'))('a reference that leads nowhere', { timeout: 240_000 }, () => {
   test.each([
     'true',

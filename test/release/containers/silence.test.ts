@@ -3,6 +3,13 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type EngineWorld, startEngineWorld } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'
 
+const DENY = (name: string) =>
+  `echo '{"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":"${name}"},"spec":{"podSelector":{}}}' | kubectl create -f -`
+/** This pod has the rights of a policy engine, which is all that Kobe can know of one. */
+const ENGINE = `kubectl create clusterrolebinding engine --clusterrole view --serviceaccount default:default
+  kubectl run engine --image shop:dev --privileged --overrides '{"spec":{"hostNetwork":true}}' --override-type strategic
+  kubectl wait pod/engine --for condition=Ready --timeout 90s`
+
 describe.runIf(needs('docker'))('under docker', () => {
   let world: EngineWorld
   beforeAll(async () => {
@@ -10,6 +17,25 @@ describe.runIf(needs('docker'))('under docker', () => {
     await world.build('shop:dev', 'shop')
   }, 180_000)
   afterAll(() => world?.[Symbol.asyncDispose]())
+
+  describe.each(['--containers', '--kubernetes default'])('with %s, a NetworkPolicy', (option) => {
+    const job = (script: string) => {
+      world.write('job.sh', script)
+      return world.attempt(`kobe with-lease --local ${option} --load shop:dev --fail-on-no-effect -- sh -e job.sh`)
+    }
+
+    test('is warned of at once, and fails the job', async () => {
+      const { code, stderr } = await job(DENY('deny'))
+      expect(stderr).toMatch(/^Warning: nothing enforces.*^kobe: error: NoEffect: .*NetworkPolicy default.deny/ms)
+      expect(code).toBe(1)
+    })
+
+    test('passes once the job has installed a policy engine', async () => {
+      const quiet = `${DENY('later')} --dry-run=server --warnings-as-errors`
+      const { code, stderr } = await job(`${DENY('early')}\n${ENGINE}\nuntil ${quiet}; do :; done`)
+      expect([code, stderr]).toEqual([0, expect.not.stringContaining('NoEffect')])
+    })
+  })
 
   test("a disk that is too small for etcd is named in the first line, with a cluster's need", async () => {
     const { code, stderr } = await world.attempt(`volumes=$(docker info --format '{{.DockerRootDir}}')/volumes

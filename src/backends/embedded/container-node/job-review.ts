@@ -15,8 +15,10 @@ import {
   BROKEN_REFERENCE,
   type Finding,
   MAX_FINDINGS,
+  NO_EFFECT,
   NO_FINDINGS,
   type SimulationReport,
+  UNENFORCED_POLICY,
 } from '../../../api/simulation-report.ts'
 import { fullName } from '../../../base/image-name.ts'
 import { labelsMatch } from '../../../base/label-selector.ts'
@@ -26,9 +28,9 @@ import { createInformer } from '../../../kube/cache/informer.ts'
 import { EMBEDDED_VERSION, versionNotice } from '../git-version.ts'
 import type { NodeStart } from '../records/node-link.ts'
 import { imagesOnNode } from './images.ts'
+import { PolicyEngines } from './network-policies.ts'
 import { refusalOfRules } from './programs.ts'
 
-const NO_EFFECT = 'NoEffect'
 const USE_UPSTREAM =
   "to run Kubernetes' own control plane, pass --kubernetes VERSION (in a pool: backend.embedded.controlPlane: upstream)"
 
@@ -36,6 +38,7 @@ const subjectOf = (kind: string, { metadata: { namespace, name } }: Pick<KubeObj
   `${kind} ${[namespace, name].filter(Boolean).join('/')}`
 
 export class JobReview {
+  readonly policyEngines = new PolicyEngines()
   readonly #start: NodeStart
   /** The findings so far. They are recorded as soon as an object is seen, because a test deletes its objects before it ends. */
   readonly #noted = new Map<string, Finding>()
@@ -50,12 +53,14 @@ export class JobReview {
   }
 
   /** Starts watching the cluster for features that have no effect. The manager's caches must already be running. */
-  async follow({ client, caches, log }: ManagerDeps, signal: AbortSignal): Promise<void> {
+  async follow(deps: ManagerDeps, signal: AbortSignal): Promise<void> {
+    const { client, caches, log } = deps
     this.#caches = caches
+    this.policyEngines.follow(deps)
     const policies = createInformer(client, NETWORK_POLICIES, { log })
     const autoscalers = createInformer(client, AUTOSCALERS, { log })
     const drivers = createInformer(client, CSI_DRIVERS, { log })
-    this.#watch(policies, () => ['nothing enforces NetworkPolicies here, so all traffic was allowed'])
+    this.#watch(policies, () => [UNENFORCED_POLICY.finding])
     this.#watch(autoscalers, () => [this.#unlessUpstream('no autoscaler runs here, so no workload was scaled')])
     this.#watch(drivers, ({ spec }) => [
       spec?.attachRequired !== false && this.#unlessUpstream('nothing creates VolumeAttachments here'),
@@ -86,11 +91,15 @@ export class JobReview {
     const refusal = refusalOfRules()
     if (refusal !== undefined)
       this.#note('kube-proxy', `the kernel refused the rules for Services, so new ones did not work: ${refusal}`)
+    // A policy may be written before its engine is installed, so only the end shows that nothing has enforced it.
+    const noted = [...this.#noted.values()].filter(
+      ({ message }) => message !== UNENFORCED_POLICY.finding || !this.policyEngines.hasRun,
+    )
     return {
       ...NO_FINDINGS,
       strict: false,
       notice: this.#notice(),
-      passed: [...this.#noted.values(), ...(await needlessPulls(pods))],
+      passed: [...noted, ...(await needlessPulls(pods))],
       references: this.#caches.services.list().flatMap((service) => deadEnds(service, pods)),
     }
   }

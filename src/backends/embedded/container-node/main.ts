@@ -25,6 +25,7 @@ import { JobReview } from './job-review.ts'
 import { reportAwaited, serveLink } from './link.ts'
 import { fail, log } from './log.ts'
 import { kubeletMetrics } from './metrics.ts'
+import { warnThroughWebhook } from './network-policies.ts'
 import { serveOwnApis } from './own-apis.ts'
 import { CONTROL_ROLE, startNodePrograms } from './programs.ts'
 import { loadBalancerAddress } from './service-range.ts'
@@ -64,6 +65,7 @@ async function startNode(settings: NodeStart): Promise<void> {
   for (const machine of machines) await startNodePrograms(cluster, machine, plane)
   await serveOwnApis({ cluster, review, workers, drills, metrics: kubeletMetrics(client) })
   await createFirstObjects(client, cluster)
+  if (cluster.isUpstream) await warnThroughWebhook(client, cluster, review.policyEngines)
   const responder = createResponder(zoneOf(CLUSTER_DOMAIN, services, slices), hostDnsOf(cluster), log)
   // The upstream control plane runs none of Kobe's controllers that would start these caches, so they are started here.
   if (cluster.isUpstream) await Promise.all([nodes.start(signal), slices.start(signal)])

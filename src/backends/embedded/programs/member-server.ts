@@ -5,7 +5,14 @@
 
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { NO_FINDINGS, type SimulationReport } from '../../../api/simulation-report.ts'
+import {
+  type Findings,
+  MAX_FINDINGS,
+  NO_EFFECT,
+  NO_FINDINGS,
+  type SimulationReport,
+  UNENFORCED_POLICY,
+} from '../../../api/simulation-report.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type {
   ControlPlane,
@@ -89,8 +96,9 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
     await replace()
     if (!isClosed) workloads = startWorkloads(options, record, controlPlane, 'atRest')
   }
+  const policies = unenforcedPolicies()
   const simulationReport = async (isFinal: boolean): Promise<SimulationReport> => ({
-    ...((await workloads?.findings(isFinal)) ?? NO_FINDINGS),
+    ...policies.addTo((await workloads?.findings(isFinal)) ?? NO_FINDINGS),
     strict: record.simulation?.strict === true,
     failOnReferences: record.simulation?.failOnReferences,
     notice: record.version && versionNotice(record.version),
@@ -99,7 +107,7 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
   const isHost = record.simulatedNodes === undefined
   const controlPlane = await startControlPlane({
     ...controlPlaneOptions(record, options, () => workloads?.review),
-    ...(!isHost && { onReplace, simulationReport }),
+    ...(!isHost && { onReplace, simulationReport, onNetworkPolicy: policies.onWrite }),
   })
   const isNew = record.awaitsAddons && !record.everReady
   workloads = startWorkloads(options, record, controlPlane, isNew ? 'beingFilled' : 'inUse')
@@ -110,6 +118,20 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
     rmSync(join(options.folder, memberFile.ready), { force: true })
   }
   return { controlPlane, close }
+}
+
+/** Remembers the NetworkPolicies that were written, because a job may delete them before it ends. No simulated pod enforces one. */
+function unenforcedPolicies() {
+  const subjects = new Set<string>()
+  const onWrite: NonNullable<ControlPlaneOptions['onNetworkPolicy']> = ({ namespace, name, dryRun }) => {
+    if (!dryRun && subjects.size < MAX_FINDINGS) subjects.add(`NetworkPolicy ${namespace}/${name}`)
+    return UNENFORCED_POLICY.warning
+  }
+  const addTo = (findings: Findings): Findings => {
+    const own = [...subjects].map((subject) => ({ subject, reason: NO_EFFECT, message: UNENFORCED_POLICY.finding }))
+    return { ...findings, passed: [...findings.passed, ...own] }
+  }
+  return { onWrite, addTo }
 }
 
 function startWorkloads(

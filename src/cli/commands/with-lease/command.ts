@@ -63,6 +63,10 @@ export const withLeaseCommand = defineCommand({
     { flags: '--local', description: 'start a temporary Kobe for this command, and leave nothing behind' },
     ...POOL_CHOICE_OPTIONS,
     ...CHECK_OPTIONS,
+    {
+      flags: '--fail-on-no-effect',
+      description: 'fail if the command uses a feature without effect, such as a NetworkPolicy',
+    },
     { flags: '--context-name <name>', description: "name of the kubeconfig's context (default: the lease's ID)" },
     {
       flags: '--load <image>',
@@ -127,7 +131,12 @@ function parseFlags(input: CommandInput, { strict }: PoolChoice) {
     )
   return {
     ...request,
-    onFailure: { keep, dir: stringOption(input, 'reportDir'), strict },
+    onFailure: {
+      keep,
+      dir: stringOption(input, 'reportDir'),
+      strict,
+      failOnNoEffect: input.options.failOnNoEffect === true,
+    },
     verified: request.verified || receiptFile !== undefined,
     receiptFile,
     // The pool argument is an empty string if `--` comes before it.

@@ -14,6 +14,7 @@ interface FailureOptions {
   readonly gracePeriodMs: number
   /** True with `--strict`. If it is undefined, the cluster may still be strict because of its pool, and has to be asked. */
   readonly strict: boolean | undefined
+  readonly failOnNoEffect: boolean
 }
 
 interface JobReport {
@@ -31,7 +32,13 @@ interface JobReport {
   finish(): Promise<void>
 }
 
-const EXIT_CODES = { podCannotStart: EXIT.failure, brokenReference: EXIT.failure, noVerdict: EXIT.withLease } as const
+const EXIT_CODES = {
+  podCannotStart: EXIT.failure,
+  brokenReference: EXIT.failure,
+  noEffect: EXIT.failure,
+  noVerdict: EXIT.withLease,
+  unread: EXIT.withLease,
+} as const
 
 /**
  * The fraction of the grace period that the report may spend on reading the cluster. The rest is for writing the files
@@ -46,7 +53,7 @@ const READING_SHARE = 0.7
 export function watchJob(
   { output, signal, cwd }: CommandContext,
   cluster: LeasedCluster,
-  { dir, keep, gracePeriodMs, strict }: FailureOptions,
+  { dir, keep, gracePeriodMs, strict, failOnNoEffect }: FailureOptions,
 ): JobReport {
   const say = (line: string) => output.note(`kobe: ${line}`)
   const load = () => import('./failure-report.ts')
@@ -70,10 +77,10 @@ export function watchJob(
   const stopFollowing = followSimulation(cluster, say, told)
   /**
    * Returns the exit code after a signal, which leaves no time to check the pods. A successful command then counts as a
-   * success only if the cluster is known not to be strict.
+   * success only if nothing in the cluster's report could have failed it.
    */
   const withoutVerdict = (exitCode: number, isStrict: boolean | undefined): number => {
-    if (exitCode !== EXIT.ok || isStrict === false) return exitCode
+    if (exitCode !== EXIT.ok || (isStrict === false && !failOnNoEffect)) return exitCode
     say('the command succeeded, but a signal ended the job before its pods were checked')
     return interruptCode(signal)
   }
@@ -84,7 +91,11 @@ export function watchJob(
       const fail = (line: string) => say(`error: ${line}`)
       const warn = (line: string) => say(`warning: ${line}`)
       const inform = (line: string) => output.hint(`kobe: ${line}`)
-      const failure = await reportSimulation(cluster, { fail, warn, inform }, { isStrict, signal, told })
+      const failure = await reportSimulation(
+        cluster,
+        { fail, warn, inform },
+        { isStrict, failOnNoEffect, signal, told },
+      )
       if (exitCode !== EXIT.ok) return exitCode
       if (signal.aborted) return interruptCode(signal)
       if (failure === undefined) return EXIT.ok

@@ -10,6 +10,7 @@ import {
   FINAL_WAIT_MS,
   type Finding,
   NO_CONTROLLER,
+  NO_EFFECT,
   SIMULATION_REPORT_PATH,
   type SimulationReport,
   type Waiting,
@@ -125,34 +126,60 @@ export function followSimulation(lease: Lease, say: Say, told: Told = new Set())
   }
 }
 
-/** The reasons for which a job on a strict cluster fails although its command has succeeded. */
+/** The reasons for which a job fails although its command has succeeded. */
 export const STRICT_FAILURES = {
   podCannotStart: 'a pod could not start, which fails a job on a strict cluster',
   brokenReference: 'a reference leads nowhere, and the cluster is set to fail a job for that',
   noVerdict: 'not every pod was checked, which fails a job on a strict cluster',
+  noEffect: 'the job has used a feature without effect, and is set to fail for that',
+  unread: "the cluster's features without effect could not be read, and the job is set to fail for those",
 } as const
 type StrictFailure = keyof typeof STRICT_FAILURES
 type Levels = Record<'fail' | 'warn' | 'inform', Say>
 
+interface ReportOptions {
+  readonly isStrict: boolean | undefined
+  /** Whether the use of a feature that does nothing in this cluster fails the job. */
+  readonly failOnNoEffect: boolean | undefined
+  readonly told?: Told
+  readonly signal?: AbortSignal
+}
+
 /**
  * Prints what a real cluster would have done differently, and returns the reason to fail the job, if there is one. If
- * the report cannot be read, the job fails only if `isStrict`, which was determined earlier, is true.
+ * the report cannot be read, the job fails only if `isStrict`, which was determined earlier, or `failOnNoEffect` is true.
  */
 export async function reportSimulation(
   lease: Lease,
   levels: Levels,
-  {
-    isStrict,
-    signal,
-    told = new Set(),
-  }: { readonly told?: Told; readonly isStrict: boolean | undefined; readonly signal?: AbortSignal },
+  { isStrict, failOnNoEffect, signal, told = new Set() }: ReportOptions,
 ): Promise<StrictFailure | undefined> {
   const report = await readFinalReport(lease, signal)
-  if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`)
-  if (report === undefined || report instanceof KobeError) return isStrict ? 'noVerdict' : undefined
-  if (printReport(report, levels, told)) return 'podCannotStart'
+  if (report === undefined || report instanceof KobeError)
+    return withoutReport(report, levels, { isStrict, failOnNoEffect })
+  const fatal = failOnNoEffect ? report.passed.filter(({ reason }) => reason === NO_EFFECT) : []
+  const hasStopped = printReport(
+    { ...report, passed: report.passed.filter((one) => !fatal.includes(one)) },
+    levels,
+    told,
+  )
+  for (const line of describe(fatal, told)) levels.fail(line)
+  if (hasStopped) return 'podCannotStart'
   if (report.failOnReferences && report.references?.length) return 'brokenReference'
+  if (fatal.length > 0) return 'noEffect'
   return report.strict && report.isIncomplete ? 'noVerdict' : undefined
+}
+
+function withoutReport(
+  error: KobeError | undefined,
+  { warn }: Levels,
+  { isStrict, failOnNoEffect }: ReportOptions,
+): StrictFailure | undefined {
+  if (error !== undefined) warn(`the cluster's warnings could not be read: ${error.message}`)
+  else if (failOnNoEffect)
+    warn('nothing was checked for features without effect, because only embedded clusters report them')
+  if (isStrict) return 'noVerdict'
+  return failOnNoEffect && error !== undefined ? 'unread' : undefined
 }
 
 /** Prints a simulation report, and returns true if the cluster is strict and has a pod that could not start. */

@@ -40,6 +40,11 @@ export const PLUGINS: readonly PluginEntry[] = [
     load: async () => (await import('./warnings/plugin.ts')).fieldWarnings,
   },
   {
+    phases: ['validate'],
+    concerns: (_store, change) => is(change, 'CREATE', 'NetworkPolicy') || is(change, 'UPDATE', 'NetworkPolicy'),
+    load: async (host) => (await import('./warnings/plugin.ts')).policyWarning(host),
+  },
+  {
     name: 'LimitRanger',
     phases: ['mutate', 'validate'],
     concerns: (store, { definition: { kind }, namespace }) =>

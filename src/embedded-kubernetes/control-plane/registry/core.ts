@@ -5,7 +5,7 @@
 
 import type { WebhookAccess } from '../admission/webhook/access.ts'
 import type { ServiceRange } from '../builtin/service-addresses.ts'
-import type { AdmissionSwitches, ContainerOptions } from '../options.ts'
+import type { AdmissionSwitches, ContainerOptions, ControlPlaneOptions } from '../options.ts'
 import type { Store } from '../store/store.ts'
 import type { Registry } from './registry.ts'
 import type { WatchHub } from './watch-hub.ts'
@@ -31,6 +31,7 @@ export interface WriteCore {
 export interface Core extends WriteCore {
   readonly watches: WatchHub
   readonly admissionPlugins?: AdmissionSwitches
+  readonly onNetworkPolicy?: ControlPlaneOptions['onNetworkPolicy']
   readonly serviceRange?: ServiceRange | undefined
   /** The settings for reaching pods. They are set only if pods run in real containers. */
   readonly containers?: ContainerOptions | undefined

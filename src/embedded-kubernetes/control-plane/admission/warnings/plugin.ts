@@ -1,7 +1,7 @@
 /** Sends kube-apiserver's warnings about fields that are valid but probably mistaken. It is a plugin so that it is loaded on first use. */
 import { at, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
-import type { Plugin } from '../plugin.ts'
+import type { AdmissionHost, Plugin } from '../plugin.ts'
 import { claimWarnings, eachAt, oldAnnotations, oldLabelsInTerm, oldVolumeTypes, when } from './findings.ts'
 import type { WarnedKind } from './kinds.ts'
 import { podWarnings } from './pod-warnings.ts'
@@ -128,3 +128,11 @@ export const fieldWarnings: Plugin = {
     if (object !== undefined) for (const text of JUDGES[definition.kind as WarnedKind](object, oldObject)) warn(text)
   },
 }
+
+/** Sends the warning of the server's owner about a NetworkPolicy. kube-apiserver has none, because it cannot know. */
+export const policyWarning = ({ core }: AdmissionHost): Plugin => ({
+  validate({ namespace, name, dryRun, warn }) {
+    const text = core.onNetworkPolicy?.({ namespace, name, dryRun })
+    if (text !== undefined) warn(text)
+  },
+})
