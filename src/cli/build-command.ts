@@ -89,7 +89,7 @@ function wrapProgram(command: Command, args: readonly ArgumentDefinition[]): voi
 }
 
 function inputOf(command: Command, { args = [] }: CommandDefinition, received: readonly unknown[]): CommandInput {
-  const restAt = args.findIndex(({ rest }) => rest === true)
+  const restAt = args.findIndex(({ rest, repeatable }) => rest ?? repeatable)
   const rest = restAt < 0 ? [] : received[restAt]
   return {
     args: received.map((value) => (typeof value === 'string' ? value : undefined)),
@@ -98,8 +98,8 @@ function inputOf(command: Command, { args = [] }: CommandDefinition, received: r
   }
 }
 
-function toArgument({ name, required, rest, description, choices }: ArgumentDefinition): Argument {
-  const dots = rest === true ? '...' : ''
+function toArgument({ name, required, rest, repeatable, description, choices }: ArgumentDefinition): Argument {
+  const dots = rest || repeatable ? '...' : ''
   const argument = new Argument(required ? `<${name}${dots}>` : `[${name}${dots}]`, description)
   return choices === undefined ? argument : argument.choices([...choices])
 }

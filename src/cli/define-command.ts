@@ -62,6 +62,8 @@ export interface ArgumentDefinition {
   readonly required: boolean
   /** Whether this argument takes all remaining words of the command line. */
   readonly rest?: boolean
+  /** Whether this last argument may be given several times. Unlike with `rest`, options may follow it. */
+  readonly repeatable?: boolean
   readonly choices?: readonly string[]
   readonly complete?: ValueKind
 }
@@ -87,7 +89,7 @@ export type ListOptionName = NameOf<readonly string[]>
 
 export interface CommandInput {
   readonly args: readonly (string | undefined)[]
-  /** The words of the argument that is defined with `rest: true`. */
+  /** The words of the argument that is defined with `rest` or `repeatable`. */
   readonly rest: readonly string[]
   readonly options: OptionValues
 }

@@ -7,13 +7,17 @@ import { expect, test } from 'vitest'
 import { fullName } from '../base/image-name.ts'
 import { collectNames } from './archive-names.ts'
 
-async function namesOf(files: Record<string, unknown>, chunkBytes: number): Promise<string[]> {
+function tarOf(files: Record<string, unknown>, ...options: string[]): Buffer {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-names-'))
   const contents = Object.entries({ layer: 'x'.repeat(3000), empty: '', ...files })
   for (const [name, content] of contents)
     writeFileSync(join(dir, name), typeof content === 'string' ? content : JSON.stringify(content))
-  const archive = execFileSync('tar', ['-C', dir, '-cf', '-', ...contents.map(([name]) => `./${name}`)])
+  const archive = execFileSync('tar', [...options, '-C', dir, '-cf', '-', ...contents.map(([name]) => `./${name}`)])
   rmSync(dir, { recursive: true })
+  return archive
+}
+
+async function namesOf(archive: Buffer, chunkBytes: number): Promise<string[]> {
   async function* chunks() {
     for (let at = 0; at < archive.length; at += chunkBytes) yield archive.subarray(at, at + chunkBytes)
   }
@@ -32,7 +36,27 @@ test.each<[string, Record<string, unknown>, string[]]>([
   ['an export of containerd', oci({ 'io.containerd.image.name': 'a.test/app:1' }), ['a.test/app:1']],
   ['a damaged index', { 'index.json': '{' }, []],
 ])('the names in %s', async (_title, files, names) => {
-  for (const chunkBytes of [7, 512, 1 << 16]) expect(await namesOf(files, chunkBytes)).toEqual(names)
+  for (const chunkBytes of [7, 512, 1 << 16]) expect(await namesOf(tarOf(files), chunkBytes)).toEqual(names)
+})
+
+const APP = { 'manifest.json': [{ RepoTags: ['app:dev'] }], zeros: '\0'.repeat(4096), last: 'x' }
+
+test.each([7, 512, 1 << 16])(
+  'only zeros may follow the end of an archive, in chunks of %i bytes',
+  async (chunkBytes) => {
+    const followedBy = (rest: Buffer) => namesOf(Buffer.concat([tarOf(APP, '--format=pax'), rest]), chunkBytes)
+    expect(await followedBy(Buffer.alloc(5_000))).toEqual(['app:dev'])
+    for (const rest of [tarOf(APP), Buffer.from('\0\0x')])
+      await expect(followedBy(rest)).rejects.toThrow('there is data after the end of the archive')
+  },
+)
+
+test('the size in a PAX record counts, so that the zeros of a large layer are not taken for the end', async () => {
+  const block = (text: string) => Buffer.concat([Buffer.from(text)], 512)
+  const entry = (type: string, size: number) =>
+    block(`${'layer'.padEnd(124, '\0')}${size.toString(8).padStart(11, '0').padEnd(32, '\0')}${type}`)
+  const layer = [entry('x', 13), block('13 size=1024\n'), entry('0', 0), block(''), block('data')]
+  expect(await namesOf(Buffer.concat([...layer, tarOf(APP)]), 512)).toEqual(['app:dev'])
 })
 
 test.each([

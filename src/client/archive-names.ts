@@ -1,4 +1,5 @@
-/** Finds the image names in a tar archive while it is being streamed. */
+/** Finds the image names in a tar archive while it is being streamed, and refuses data after its end. */
+import { KobeError } from './errors.ts'
 
 const BLOCK = 512
 const INDEX_FILES = new Set(['manifest.json', 'index.json'])
@@ -9,9 +10,10 @@ interface Descriptor {
   readonly annotations?: Readonly<Record<string, string>>
 }
 
-/** One section of a tar archive: a header, or the content of a file with its padding. */
+/** One section of a tar archive: a header, the content of a file with its padding, or all that follows the last file. */
 interface Part {
-  readonly kind: 'header' | 'index' | 'other'
+  readonly kind: 'header' | 'pax' | 'index' | 'other' | 'end'
+  /** For a header, the size of its file if a PAX record has given that. */
   readonly size: number
   readonly pieces: Uint8Array[]
   left: number
@@ -24,9 +26,15 @@ const partOf = (kind: Part['kind'], size: number): Part => ({
   left: Math.ceil(size / BLOCK) * BLOCK,
 })
 
-/** Passes the archive on unchanged, and adds the image names in its manifest.json and index.json to `names`. */
+const header = (size = 0): Part => ({ ...partOf('header', BLOCK), size })
+const isZero = (bytes: Uint8Array): boolean => bytes.every((byte) => byte === 0)
+
+/**
+ * Passes the archive on unchanged, and adds the image names in its manifest.json and index.json to `names`.
+ * @throws KobeError if anything but zeros follows the end of the archive, because `ctr` would ignore it and succeed.
+ */
 export async function* collectNames(archive: AsyncIterable<Uint8Array>, names: Set<string>): AsyncIterable<Uint8Array> {
-  let part = partOf('header', BLOCK)
+  let part = header()
   for await (const chunk of archive) {
     for (let at = 0; at < chunk.length; ) {
       at += take(part, chunk.subarray(at, at + part.left))
@@ -37,7 +45,12 @@ export async function* collectNames(archive: AsyncIterable<Uint8Array>, names: S
 }
 
 function take(part: Part, piece: Uint8Array): number {
-  if (part.kind !== 'other') part.pieces.push(piece)
+  if (part.kind === 'end' && !isZero(piece))
+    throw new KobeError('config', 'there is data after the end of the archive', {
+      why: 'it may be several archives that were joined, and the nodes would load only the first',
+      fix: 'pass the archives one by one, as in `kobe load <lease> a.tar b.tar`',
+    })
+  if (part.kind !== 'other' && part.kind !== 'end') part.pieces.push(piece)
   part.left -= piece.length
   return piece.length
 }
@@ -45,16 +58,20 @@ function take(part: Part, piece: Uint8Array): number {
 /** Handles a part that has been read completely, and returns the next part of the archive. */
 function finish({ kind, size, pieces }: Part, names: Set<string>): Part {
   if (kind === 'index') for (const name of namesIn(Buffer.concat(pieces, size))) names.add(name)
-  return kind === 'header' ? partAfter(Buffer.concat(pieces)) : partOf('header', BLOCK)
+  // Docker gives the size of a file of 8 GiB or more in a PAX record. Without it, the file's zeros would look like the end.
+  if (kind === 'pax') return header(Number(/^\d+ size=(\d+)$/m.exec(Buffer.concat(pieces, size).toString())?.[1] ?? 0))
+  return kind === 'header' ? partAfter(Buffer.concat(pieces), size) : header()
 }
 
-function partAfter(header: Buffer): Part {
-  const text = (from: number, to: number): string => header.toString('latin1', from, to).replace(/\0.*/s, '')
-  // A tar header stores a size of 8 GiB or more in binary, with the top bit set, and a smaller size in octal.
-  const size = header.readUInt8(124) & 0x80 ? header.readUIntBE(130, 6) : Number.parseInt(text(124, 136), 8)
-  if (!(size > 0)) return partOf('header', BLOCK)
-  const isIndex = INDEX_FILES.has(text(0, 100).replace(/^\.\//, '')) && size <= MAX_INDEX_BYTES
-  return partOf(isIndex ? 'index' : 'other', size)
+function partAfter(block: Buffer, paxSize: number): Part {
+  if (isZero(block)) return partOf('end', Number.POSITIVE_INFINITY)
+  const text = (from: number, to: number): string => block.toString('latin1', from, to).replace(/\0.*/s, '')
+  // GNU tar stores a size of 8 GiB or more in binary, with the top bit set, and a smaller size in octal.
+  const size = paxSize || (block.readUInt8(124) & 0x80 ? block.readUIntBE(130, 6) : Number.parseInt(text(124, 136), 8))
+  if (!(size > 0)) return header()
+  if (size > MAX_INDEX_BYTES) return partOf('other', size)
+  if (text(156, 157) === 'x') return partOf('pax', size)
+  return partOf(INDEX_FILES.has(text(0, 100).replace(/^\.\//, '')) ? 'index' : 'other', size)
 }
 
 function namesIn(index: Buffer): string[] {

@@ -7,6 +7,8 @@ import { errorMessage } from '../base/error-message.ts'
 import { KobeError } from './errors.ts'
 
 export interface ImageArchive extends AsyncIterable<Uint8Array> {
+  /** The name of the file in messages. */
+  readonly name: string
   /** Closes the input, so that the process can exit even if the archive has not been read to its end. */
   close(): void
 }
@@ -23,6 +25,8 @@ export async function openImageArchive(path: string, cwd: string, signal: AbortS
   const source = addAbortSignal<Readable>(signal, path === '-' ? process.stdin : createReadStream(resolve(cwd, path)))
   const failure = (error: unknown): unknown =>
     signal.reason ?? new KobeError('config', `cannot read ${name}`, { why: errorMessage(error), fix: FIX })
+  // An error of the stream reaches its reader. Without a listener, one that comes while an earlier archive is loaded would end the process.
+  source.on('error', () => undefined)
   const close = () => source.destroy()
   try {
     const raw = await peek(source)
@@ -32,6 +36,7 @@ export async function openImageArchive(path: string, cwd: string, signal: AbortS
     if (head.toString('latin1', 257, 262) !== 'ustar')
       throw new Error(head.length === 0 ? 'it is empty' : 'it is not a tar archive')
     return {
+      name,
       close,
       async *[Symbol.asyncIterator]() {
         try {

@@ -39,7 +39,10 @@ export interface Load {
   readonly member: string
   readonly nodes: readonly GuestNode[]
   /** The tar archive. If `image` is set and every node already has that image ID under that name, the archive is not sent. */
-  readonly archive: AsyncIterable<Uint8Array> & { readonly image?: Record<'name' | 'id', string> }
+  readonly archive: AsyncIterable<Uint8Array> & {
+    readonly image?: Record<'name' | 'id', string>
+    readonly name?: string
+  }
   readonly signal: AbortSignal
 }
 
@@ -164,11 +167,25 @@ function onEach<T, R>(
   const onNode = ([node, value]: [string, T]) =>
     work(value, node).catch((error: unknown) => {
       if (!(error instanceof KobeError)) throw error
-      const why = [error.message, error.why].filter(Boolean).join(': ')
-      const fix = error.fix ?? remedy
-      throw new KobeError(error.code, `cannot load the archive on node ${node}`, { why, fix, cause: error })
+      throw errorOnNode(error, node, remedy)
     })
   return Promise.all([...byNode].map(onNode))
+}
+
+/** Puts a failure on a node into words. Only the text tells the causes apart, because `ctr` always exits with 1. */
+function errorOnNode(cause: KobeError, node: string, remedy: string): KobeError {
+  const why = [cause.message, cause.why].filter(Boolean).join(': ')
+  const error = (details: { why: string; fix: string }, message = `cannot load the archive on node ${node}`) =>
+    new KobeError(cause.code, message, { ...details, cause })
+  if (why.startsWith('it is off'))
+    return error({ why: 'it is off', fix: `run \`kobe node power start ${node}\`, and then this command again` })
+  if (/no space left on device/i.test(why))
+    return error({ why, fix: 'free some space on the machine that runs the node' }, `the disk of node ${node} is full`)
+  if (/failed to dial|cannot access socket/.test(why)) {
+    const fix = `wait until \`kubectl get node ${node}\` shows it Ready and try again, or lease another cluster`
+    return error({ why: 'its containerd does not answer', fix })
+  }
+  return error({ why, fix: cause.fix ?? remedy })
 }
 
 async function untilRunning({ api, cluster, signal }: Load, path: string): Promise<void> {

@@ -28,9 +28,10 @@ const page = (blocks: readonly (readonly string[])[]): string =>
     .join('\n\n')}\n`
 
 /** Returns an argument as the usage line shows it: `<pool>`, `[lease]` or `-- <command...>`. */
-export function usageOf({ name, required, rest }: ArgumentDefinition): string {
+export function usageOf({ name, required, rest, repeatable }: ArgumentDefinition): string {
   if (rest === true) return `-- <${name}...>`
-  return required ? `<${name}>` : `[${name}]`
+  const words = repeatable ? `${name}...` : name
+  return required ? `<${words}>` : `[${words}]`
 }
 
 function section(title: string, rows: readonly Row[], minWidth = 0): string[] {

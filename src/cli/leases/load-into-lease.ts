@@ -38,13 +38,21 @@ export async function openLoader(
     async load(archives) {
       const images: string[] = []
       output.progress(`${id}: loading on ${plural(nodes.length, 'node')}`)
-      for (const archive of archives)
-        images.push(...(await loadImages({ api, cluster, member, nodes, archive, signal })))
+      for (const archive of archives) {
+        const loaded = await loadImages({ api, cluster, member, nodes, archive, signal }).catch((error: unknown) => {
+          if (archives.length > 1 && archive.name !== undefined) output.note(describeStop(archive.name, images))
+          throw error
+        })
+        images.push(...loaded)
+      }
       output.progressDone()
-      return images
+      return [...new Set(images)]
     },
   }
 }
+
+const describeStop = (archive: string, loaded: readonly string[]): string =>
+  `${archive} has failed, and no later archive was loaded${loaded.length > 0 ? `; loaded before it: ${loaded.join(', ')}` : ''}`
 
 function requireUsable({ metadata: { name, labels }, status }: GuestNode): void {
   const version = status?.nodeInfo?.kubeletVersion ?? ''
@@ -58,6 +66,8 @@ function requireUsable({ metadata: { name, labels }, status }: GuestNode): void 
     })
   }
   if (status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True')) return
-  const fix = 'run the command again when `kubectl get nodes` shows it Ready'
+  const start =
+    labels?.[MACHINE_LABEL] && name.startsWith('worker-') ? `if it is off, run \`kobe node power start ${name}\`; ` : ''
+  const fix = `${start}run the command again when \`kubectl get nodes\` shows it Ready`
   throw new UserError(`node ${name} is not Ready, so nothing was loaded`, { fix, exitCode: EXIT.unavailable })
 }

@@ -1,4 +1,4 @@
-/** What a job is told about a full disk of the engine, and about a NetworkPolicy that nothing enforces. */
+/** What a job is told about a NetworkPolicy that nothing enforces, archives that do not load, and a full disk of the engine. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type EngineWorld, startEngineWorld } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'
@@ -35,6 +35,21 @@ describe.runIf(needs('docker'))('under docker', () => {
       const { code, stderr } = await job(`${DENY('early')}\n${ENGINE}\nuntil ${quiet}; do :; done`)
       expect([code, stderr]).toEqual([0, expect.not.stringContaining('NoEffect')])
     })
+  })
+
+  test('kobe load takes several archives, refuses joined ones, and names the remedy for a worker that is off', async () => {
+    for (const name of ['a', 'b']) await world.build(`${name}:1`, name)
+    world.write(
+      'job.sh',
+      `kobe load $KOBE_LEASE_ID a.tar b.tar.gz; kobe load $KOBE_LEASE_ID joined.tar; echo joined $?
+      kobe node power stop worker-1; kobe load $KOBE_LEASE_ID a.tar; echo off $?`,
+    )
+    const output =
+      await world.sh(`docker save a:1 > a.tar; docker save b:1 | gzip > b.tar.gz; cat a.tar a.tar > joined.tar
+      kobe with-lease --local --kubernetes default --nodes 2 -- sh job.sh 2>&1`)
+    expect(output).toMatch(/a:1 loaded on 2 nodes\n\S+b:1 loaded on 2 nodes/)
+    expect(output).toMatch(/data after the end of the archive.*^joined 2$/ms)
+    expect(output).toMatch(/fix: .*`kobe node power start worker-1`.*\noff [1-9]/)
   })
 
   test("a disk that is too small for etcd is named in the first line, with a cluster's need", async () => {

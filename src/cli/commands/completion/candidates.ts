@@ -66,7 +66,7 @@ interface CompletionRequest {
 }
 
 async function argumentValues({ scope, values }: ParseState, source: CompletionRequest): Promise<Completions> {
-  const argument = scope.args[values.length] ?? scope.args.findLast(({ rest }) => rest === true)
+  const argument = scope.args[values.length] ?? scope.args.findLast(({ rest, repeatable }) => rest ?? repeatable)
   return argument === undefined ? [] : await valuesOf(refineArgument(argument, values), source)
 }
 
