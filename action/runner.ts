@@ -1,4 +1,4 @@
-import { printable } from '../src/cli/terminal/printable.ts'
+import { printable } from '../src/base/control-characters.ts'
 import type { KobeError } from '../src/client/errors.ts'
 import type { Credentials } from '../src/client/transport.ts'
 

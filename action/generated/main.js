@@ -605,7 +605,7 @@ function textOf(error, code) {
 	const text = errorMessage(error);
 	return text === "" ? code : text;
 }
-// src/cli/terminal/printable.ts
+// src/base/control-characters.ts
 const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu;
 const printable = (text) => text.replace(CONTROLS, " ");
 // action/runner.ts

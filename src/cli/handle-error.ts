@@ -2,12 +2,13 @@
 
 import { EngineError } from '../backends/embedded/container-engine/engine.ts'
 import { engineDiskFullMessage, memberMessageKind, NO_SPACE } from '../backends/embedded/member-messages.ts'
+import { printableLines } from '../base/control-characters.ts'
 import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'
 import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './terminal/output.ts'
 import { renderNote } from './terminal/output.ts'
-import { jsonLine, printable } from './terminal/printable.ts'
+import { jsonLine } from './terminal/printable.ts'
 import { EXIT, UserError, userErrorOf } from './user-error.ts'
 
 interface ErrorOutput {
@@ -25,9 +26,7 @@ export function handleError(error: unknown, { format, stderr, signal }: ErrorOut
     return interruptCode(signal)
   }
   const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
-  stderr.write(
-    `kobe: this is a bug in Kobe; please report it with the lines below.\n${stack.replace(/[^\n]+/g, printable)}\n`,
-  )
+  stderr.write(`kobe: this is a bug in Kobe; please report it with the lines below.\n${printableLines(stack)}\n`)
   return EXIT.failure
 }
 

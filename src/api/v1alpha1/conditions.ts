@@ -1,5 +1,7 @@
 /** Defines the status conditions of Kobe's kinds, and the helpers that set and remove them. */
+
 import type { Static } from '@sinclair/typebox'
+import { printable } from '../../base/control-characters.ts'
 import { findCondition } from '../builtin/common.ts'
 import { choice, keyedList, longCount, object, optional, text, timestamp } from '../field.ts'
 import { formatTimestamp } from '../timestamp.ts'
@@ -79,7 +81,8 @@ export function setCondition(
 ): Condition[] {
   const before = findCondition(conditions, condition.type)
   const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : formatTimestamp(now)
-  const after: Condition = { ...condition, lastTransitionTime }
+  // A message may quote a name or a log, and kubectl prints it as it is.
+  const after: Condition = { ...condition, message: printable(condition.message), lastTransitionTime }
   if (before === undefined) return [...(conditions ?? []), after]
   return (conditions ?? []).map((existing) => (existing === before ? after : existing))
 }

@@ -1,9 +1,9 @@
 /** The questions that commands ask on a terminal. Without a terminal, nothing is chosen for the user, so scripts must be explicit. */
 
+import { printable } from '../../base/control-characters.ts'
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 import { folded, textColumns } from './live/line.ts'
-import { printable } from './printable.ts'
 import { renderTable } from './table.ts'
 
 /**

@@ -3,10 +3,11 @@
  * Control characters in any text are replaced or escaped here.
  */
 
+import { printable } from '../../base/control-characters.ts'
 import { folded, type Line, painted, piece, plainText, type Tone, textColumns, wrapped } from './live/line.ts'
 import type { ScreenSize } from './live/screen.ts'
 import { createScreen } from './live/screen.ts'
-import { jsonLine, printable, printableData } from './printable.ts'
+import { jsonLine, printableJson, printableYaml } from './printable.ts'
 import {
   createJsonProgress,
   createLogProgress,
@@ -97,8 +98,7 @@ export function createOutput(out: Sink, err: Sink, style: OutputStyle): Output {
     stderr.write(format === 'json' ? jsonLine({ event: 'note', message }) : renderNote(lines, err, format))
   }
   const data = async (value: unknown, as: OutputFormat) => {
-    const text = as === 'yaml' ? (await import('yaml')).stringify(value) : `${JSON.stringify(value, null, 2)}\n`
-    stdout.write(printableData(text))
+    stdout.write(as === 'yaml' ? await printableYaml(value) : printableJson(value))
   }
   const line: Output['line'] = (text = '') => {
     stdout.write(

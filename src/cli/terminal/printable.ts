@@ -1,17 +1,23 @@
-/**
- * Replaces or escapes control characters before text is printed, so that text from a server cannot move the cursor,
- * reorder a line or begin a new one.
- */
+/** Serializes data for a terminal, so that text from a server cannot move the cursor, reorder a line or begin a new one. */
 
-const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu
+/** The control characters that the serializers of JSON and YAML leave unescaped. */
+const UNESCAPED = /[\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g
 
-export const printable = (text: string): string => text.replace(CONTROLS, ' ')
+/** Escapes those characters in serialized data. They must be inside double quotes, where a `\u` escape is valid. */
+const escaped = (serialized: string): string =>
+  serialized.replace(UNESCAPED, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
-/**
- * Escapes the control characters U+007F to U+009F in serialized JSON or YAML. The serializers leave them unescaped, but
- * always inside double quotes, where a `\u` escape is valid.
- */
-export const printableData = (serialized: string): string =>
-  serialized.replace(/[\u007f-\u009f]/g, (char) => `\\u00${char.charCodeAt(0).toString(16)}`)
+export const printableJson = (value: unknown): string => escaped(`${JSON.stringify(value, null, 2)}\n`)
 
-export const jsonLine = (value: object): string => `${printableData(JSON.stringify(value))}\n`
+export async function printableYaml(value: unknown): Promise<string> {
+  const { Document, visit } = await import('yaml')
+  const document = new Document(value)
+  visit(document, {
+    Scalar(_key, scalar) {
+      if (String(scalar.value).search(UNESCAPED) >= 0) scalar.type = 'QUOTE_DOUBLE'
+    },
+  })
+  return escaped(String(document))
+}
+
+export const jsonLine = (value: object): string => `${escaped(JSON.stringify(value))}\n`

@@ -1,7 +1,7 @@
 /** Renders a table, and fits it to the width of a terminal. */
 
+import { printable } from '../../base/control-characters.ts'
 import { folded } from './live/line.ts'
-import { printable } from './printable.ts'
 
 /** The usual minimum width that text gets beside a label, or in the last column of a table. */
 export const MIN_COLUMNS = 30

@@ -3,6 +3,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
 import { METRICS_SECRET } from '../../api/v1alpha1/reserved-secrets.ts'
+import { printableLines } from '../../base/control-characters.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { bearerOf } from '../auth/credential-verifier.ts'
 import { credentialText, matchesSecret } from '../auth/static-token.ts'
@@ -76,7 +77,8 @@ export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
   )
   app.get('/metrics', { schema: METRICS_SCHEMA }, async (request, reply) => {
     if (deps.metricsAuth === true) requireMetricsToken(services, request)
-    return reply.type(deps.registry.contentType).send(await deps.registry.metrics())
+    // A label may hold a name that a user has chosen, and the library escapes only quotes and line feeds.
+    return reply.type(deps.registry.contentType).send(printableLines(await deps.registry.metrics()))
   })
 }
 

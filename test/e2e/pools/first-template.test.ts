@@ -65,6 +65,17 @@ describe.runIf(needs('kubectl'))('a pool tells the truth', { timeout: 300_000 },
     expect(await attention()).toEqual([])
   })
 
+  test("the control characters of an addon's name reach neither the metrics nor the conditions", async () => {
+    const [addon] = shop('stuck', { hasPod: true }).addons
+    await world.apply(poolManifest('red', { addons: [{ ...addon, name: 'x\u001b[31mRED\u0007\r' }] }))
+    const notice = () => findCondition(world.status('red')?.conditions, 'Notice')?.message
+    await expect.poll(notice, { timeout: 60_000 }).toContain('addon x [31mRED')
+    const metrics = await (await get('/metrics')).text()
+    expect(metrics).toContain('addon="x [31mRED "')
+    const messages = world.status('red')?.conditions?.map(({ message }) => message)
+    expect(`${metrics}${messages}`).toMatch(/^[ -~\n]+$/)
+  })
+
   test("a paused member's lease says so, and recovers with its data", async () => {
     await world.roll('paused', OWN_PROCESS)
     const kubeconfig = join(world.kobe.dir, 'paused.yaml')

@@ -10,6 +10,8 @@ import { NAMESPACE } from '../../support/harness/http-world.ts'
 import { type ConnectFixture, createConnectPki, type Lease, type SendOptions, startConnect } from './connect-fixture.ts'
 
 const message = 'cluster c is lost: node "nø"\nwent away'
+/** A condition holds no control characters. */
+const shown = message.replace('\n', ' ')
 
 let fixture: ConnectFixture
 let lease: Lease
@@ -59,7 +61,7 @@ test('a lost cluster: every replica tells the holder of the deleted token why, a
     for (const dropPath of [false, true]) {
       expect(await refusal({ via, dropPath })).toEqual({
         status: 410,
-        message: expect.stringContaining(message),
+        message: expect.stringContaining(shown),
         warning: expect.stringMatching(/^299 - ".*node \\"n \\" went away.*"$/),
       })
       for (const token of ['f'.repeat(64), hash('sha256', lease.token)])
@@ -86,5 +88,5 @@ test('a replica that sees the token go before it sees the lease end tells the ca
 
 test('a request that is in flight when the cluster is lost gets the cause', async () => {
   fixture.guest.handler = loseCluster
-  expect(await refusal()).toMatchObject({ status: 410, message: expect.stringContaining(message) })
+  expect(await refusal()).toMatchObject({ status: 410, message: expect.stringContaining(shown) })
 })

@@ -4,6 +4,7 @@
  * candidates are printed.
  */
 
+import { printable } from '../../../base/control-characters.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { createApi, type KobeApi, type LeaseSummary } from '../../../client/api.ts'
 import { configFiles, resolveTarget, type TargetFlags } from '../../../client/target.ts'
@@ -12,7 +13,6 @@ import type { CliIo } from '../../cli-io.ts'
 import { COMMANDS } from '../../command-table.ts'
 import type { ValueKind } from '../../define-command.ts'
 import { isActive } from '../../leases/find-lease.ts'
-import { printable } from '../../terminal/printable.ts'
 import { type Candidate, complete, type GivenOptions, type NameLookup } from './candidates.ts'
 
 /** How long completion waits for Kobe's API. It is short, because the user's shell is blocked until the answer comes. */

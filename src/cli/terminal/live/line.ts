@@ -2,7 +2,7 @@
  * Represents a line of output as pieces of text, each with a tone (a colour or weight), and lays such lines out.
  * Callers then need not handle escape codes or widths.
  */
-import { printable } from '../printable.ts'
+import { printable } from '../../../base/control-characters.ts'
 
 /** The style of a piece of text. `busy` is for what is in progress or needs attention. */
 export type Tone = 'plain' | 'strong' | 'faint' | 'good' | 'busy' | 'bad'

@@ -1,6 +1,6 @@
 /** Renders the current state of a node operation: its nodes, then its progress, and last whatever is blocking it. */
 
-import { printable } from '../printable.ts'
+import { printable } from '../../../base/control-characters.ts'
 import { since } from './elapsed.ts'
 import { folded, type Line, piece, type Tone, wrapped } from './line.ts'
 import type { NodeTurn } from './node-turn.ts'

@@ -1,6 +1,7 @@
 /** Renders the report of a node operation as Markdown, for pasting into a change ticket. */
 
 import { formatTimestamp } from '../../../../api/timestamp.ts'
+import { printable } from '../../../../base/control-characters.ts'
 import {
   describeBasis,
   gapsOf,
@@ -11,7 +12,6 @@ import {
 } from '../../../../client/describe-report.ts'
 import { describeStages } from '../../../../client/node-steps.ts'
 import { plainMessage, progressText, shownPhase } from '../../../terminal/live/operation-view.ts'
-import { printable } from '../../../terminal/printable.ts'
 import type { RunReport } from './run-report.ts'
 import { SYSTEM_COLUMNS, systemRow } from './run-report.ts'
 
