@@ -275,6 +275,17 @@ describe('evictions', () => {
     expect((await bind('n2')).status).toBe(409)
   })
 
+  it('bind a pod when a Binding is posted to the collection', async () => {
+    await server.post(PODS, pod('collected'))
+    const bind = (name: string) =>
+      server.post(PODS.replace(/pods$/, 'bindings'), { metadata: { name }, target: { kind: 'Node', name: 'n1' } })
+    expect((await bind('collected')).status).toBe(201)
+    expect((await server.get(`${PODS}/collected`)).json.spec.nodeName).toBe('n1')
+    expect([(await bind('collected')).status, (await bind('nope')).status, (await bind('')).status]).toEqual([
+      409, 404, 400,
+    ])
+  })
+
   it('copy the annotations of a binding to its pod', async () => {
     await server.post(PODS, pod('annotated'))
     await server.post(`${PODS}/annotated/binding`, {

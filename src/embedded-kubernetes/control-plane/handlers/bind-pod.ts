@@ -1,7 +1,7 @@
-/** Handles `POST pods/NAME/binding`, which assigns a pod to a node. */
+/** Handles `POST pods/NAME/binding` and `POST bindings`, which assign a pod to a node. */
 
 import { at } from '../builtin/fields.ts'
-import { ApiError, badRequest, conflict, MODIFIED } from '../errors.ts'
+import { ApiError, badRequest, conflict, MODIFIED, noSuchPath } from '../errors.ts'
 import { wrongUid } from '../registry/check-identity.ts'
 import { formatTime } from '../registry/core.ts'
 import { storageName } from '../registry/kind-traits.ts'
@@ -12,9 +12,24 @@ import type { Entry } from '../store/entry.ts'
 import { type Answer, type ApiRequest, currentEntry, isDryRun, jsonAnswer } from './api-request.ts'
 import { readObject } from './read-body.ts'
 
-export async function handleBinding(request: ApiRequest): Promise<Answer> {
-  const { core, definition, http, query, name = '' } = request
-  const binding = await readObject(http)
+export const handleBinding = async (request: ApiRequest): Promise<Answer> =>
+  bind(request, await readObject(request.http))
+
+/** Binds the pod that the Binding is named after. The Binding itself is not stored. */
+export async function createBinding(request: ApiRequest): Promise<Answer> {
+  const binding = await readObject(request.http)
+  const name = at(binding, 'metadata.name')
+  if (typeof name !== 'string' || name === '') throw badRequest('Name parameter required.')
+  const namespace = at(binding, 'metadata.namespace')
+  if (namespace && namespace !== request.namespace)
+    throw badRequest('the namespace of the provided object does not match the namespace sent on the request')
+  const definition = request.core.registry.find('', 'v1', 'pods')
+  if (definition === undefined) throw noSuchPath()
+  return bind({ ...request, definition, name }, binding)
+}
+
+function bind(request: ApiRequest, binding: unknown): Answer {
+  const { core, definition, query, name = '' } = request
   const node = targetNode(binding, name)
   const current = currentEntry(request)
   const pod = current.copy()

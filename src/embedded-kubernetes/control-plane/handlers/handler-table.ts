@@ -100,9 +100,14 @@ const SIGNING_REQUEST: Readonly<Record<string, Handler>> = {
   create: async (request) => (await import('./signing-request.ts')).createSigningRequest(request),
 }
 
+const BINDINGS: Readonly<Record<string, Handler>> = {
+  create: admitBody(async (request) => (await import('./bind-pod.ts')).createBinding(request)),
+}
+
 function mainTable(definition: ResourceDefinition): Readonly<Record<string, Handler>> {
   const name = storageName(definition)
   if (REVIEWS.has(name)) return REVIEW
+  if (name === 'bindings') return BINDINGS
   return name === 'certificatesigningrequests.certificates.k8s.io' ? SIGNING_REQUEST : MAIN
 }
 
