@@ -18,6 +18,7 @@ import {
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Condition } from '../../api/v1alpha1/conditions.ts'
 import type { PoolObserved } from './observed.ts'
+import { inPlainWords } from './plain-words.ts'
 import { planPool } from './plan-pool.ts'
 
 const at = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`
@@ -470,4 +471,13 @@ describe('a pool that is being deleted', () => {
   test('is removed when no member is left', () => {
     expect(deeds({ pool: deleting })).toEqual(['RemoveFinalizer'])
   })
+})
+
+test('the published log lines of an upgrade have plain words for the page', () => {
+  const old = [1, 2].map((n) => aReady({ n, specHash: HASH_B }))
+  const published = [[], [aReady({ n: 3 })], [anInstance({ n: 3, specHash: HASH_B })]]
+    .flatMap((more) => messages({ pool: aPool({ size: 2 }), instances: [...old, ...more] }))
+    .filter((message) => /drift/i.test(message))
+  expect(new Set(published).size).toBe(3)
+  expect(published.map(inPlainWords).join()).not.toMatch(/drift|floor/i)
 })

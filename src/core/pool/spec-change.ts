@@ -17,10 +17,10 @@ import { shapingFields } from './template-fields.ts'
 
 /** A readable description of each input of the spec hash. */
 const MEANING: Readonly<Record<SpecSource, string>> = {
-  spec: 'the spec of the pool',
-  operator: 'KOBE_SYNC_IMAGE of the operator',
-  bootstraps: 'the content of its BootstrapConfigs',
-  workload: 'what the backend makes of it',
+  spec: "the pool's template",
+  operator: "the operator's KOBE_SYNC_IMAGE",
+  bootstraps: 'a BootstrapConfig',
+  workload: 'what the backend creates for a member',
 }
 
 const MAX_PATHS = 10
@@ -42,27 +42,30 @@ export function changedSources(before: SpecHashSources | undefined, after: SpecH
 export function specChangedNotes({ pool, specHash }: PoolObserved, history: History): Note[] {
   if (specHash.state !== 'known') return []
   const sources = changedSources(pool.status?.specHashSources, specHash.sources)
-  if (sources.length === 0) return hasNewGates(pool.status, specHash) ? [gatesChanged(pool, history)] : []
+  if (sources.length === 0)
+    return hasNewGates(pool.status, specHash) ? [changeNote('the readiness gates', pool, history)] : []
   const stamp = omitUndefined<Stamp>({
     hash: pool.status?.currentSpecHash,
     version: pool.status?.specHashSources?.version,
   })
   if (driftOf(stamp, specHash) === 'incomparable') return []
-  const what = sources.map((source) => `${source} (${MEANING[source]})`).join(' and ')
-  const message = `Spec changed: ${what}${detail(pool, history)}; spec hash ${pool.status?.currentSpecHash ?? 'unknown'} -> ${specHash.hash}, revision ${history.revision}`
-  return [{ reason: Reason.SpecChanged, message, level: 'Info' }]
+  // What the backend creates follows from the other inputs, so it is named only if it has changed alone.
+  const causes = sources.length > 1 ? sources.filter((source) => source !== 'workload') : sources
+  return [changeNote(causes.map((source) => MEANING[source]).join(' and '), pool, history)]
 }
 
-function gatesChanged(pool: ClusterPool, history: History): Note {
-  const message = `Spec changed: the readiness gates${detail(pool, history)}; revision ${history.revision}`
-  return { reason: Reason.SpecChanged, message, level: 'Info' }
-}
+const changeNote = (what: string, pool: ClusterPool, history: History): Note => ({
+  reason: Reason.SpecChanged,
+  message: describeChange(what, pool, history),
+  level: 'Info',
+})
 
-function detail({ status }: ClusterPool, history: History): string {
-  if (history.pin && history.revision === status?.revision) return ': by kobe pool undo'
+function describeChange(what: string, { status }: ClusterPool, history: History): string {
+  const { pin, revision } = history
+  if (pin && revision === status?.revision) return `An undo has returned the pool to revision ${revision}`
   const { source, changes = [] } = currentRevision(history) ?? {}
-  if (source === 'Restart') return ': by kobe pool restart'
-  return changes.length === 0 ? '' : `: ${someOf(changes)}`
+  if (source === 'Restart') return `Revision ${revision} restarts the pool with the same template`
+  return `Revision ${revision} changes ${what}${changes.length === 0 ? '' : `: ${someOf(changes)}`}`
 }
 
 /**

@@ -2,11 +2,13 @@
  * Supplies the overview with the Kubernetes Events about Kobe's objects, newest first. A caller who may see an object
  * may see its Events, except those that reveal another caller's lease or details of a quarantine.
  */
+
 import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
+import { inPlainWords } from '../../core/pool/plain-words.ts'
 import { createInformer } from '../../kube/cache/informer.ts'
 import type { HttpDeps } from '../deps.ts'
 import { isOwn, oversees } from '../leases/own-lease.ts'
@@ -51,7 +53,7 @@ function entryOf(deps: HttpDeps, event: KubeEvent): Entry[] {
     about,
     ...place,
     reason: event.reason ?? '',
-    message: event.message ?? '',
+    message: inPlainWords(event.message ?? ''),
     warning: event.type === 'Warning',
     count: event.series?.count ?? event.count ?? 1,
   })

@@ -19,6 +19,7 @@ import { endedByOperator } from '../../core/lease/trouble.ts'
 import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
 import { currentHash } from '../../core/pool/explain-members.ts'
 import { isGolden, toMember } from '../../core/pool/member.ts'
+import { inPlainWords } from '../../core/pool/plain-words.ts'
 import { optionsInForce } from '../../core/pool/resolve-options.ts'
 import { usefulCommands } from '../../core/pool/revisions/commands.ts'
 import { revisionOfMember } from '../../core/pool/revisions/history.ts'
@@ -131,7 +132,7 @@ function poolEntry({ observePool, clock }: HttpDeps, applied: ClusterPool): Entr
       chart?.version ? `${name} (${chart.name} ${chart.version})` : name,
     ),
     floor,
-    notes: [...new Map(notes.map((note) => [note.reason, note])).values()],
+    notes: [...new Map(notes.map((note) => [note.reason, { ...note, message: inPlainWords(note.message) }])).values()],
   }
   const commands = observed === undefined ? [] : granted(usefulCommands(observed))
   return personalEntry<'pools', 'may'>(item, ({ rule }) => {

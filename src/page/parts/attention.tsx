@@ -8,7 +8,10 @@ const TONES = { error: 'bad', warning: 'warn', note: 'idle' } as const
 const toneOf = ({ name, severity }: Attention): (typeof TONES)[Attention['severity']] =>
   name.endsWith('/outcome') && severity === 'warning' ? 'bad' : TONES[severity]
 
-export function AttentionList({ entries }: { entries: readonly Attention[] }) {
+/** `button` is the label of a button on the page that does what the entry's command does. */
+type Shown = Attention & { readonly button?: string | undefined }
+
+export function AttentionList({ entries }: { entries: readonly Shown[] }) {
   if (entries.length === 0) return null
   return (
     <section class="card" aria-label="Needs attention">
@@ -20,10 +23,10 @@ export function AttentionList({ entries }: { entries: readonly Attention[] }) {
   )
 }
 
-function Entry({ entry }: { entry: Attention }) {
-  const { title, cause, advice, command, since, pool, cluster } = entry
+function Entry({ entry }: { entry: Shown }) {
+  const { title, cause, advice, command, since, pool, cluster, button } = entry
   const link = cluster ? `#/clusters/${cluster}` : pool && `#/pools/${pool}`
-  const isInCause = advice === undefined && cause.includes(`\`${command}\``)
+  const isInCause = advice === undefined && cause.includes(button ? `the ${button} button` : `\`${command}\``)
   return (
     <Notice tone={toneOf(entry)}>
       <strong>{link ? <a href={link}>{title}</a> : title}</strong>
@@ -32,7 +35,8 @@ function Entry({ entry }: { entry: Attention }) {
       </p>
       {!isInCause && (
         <p>
-          Next: {advice && <Prose text={`${advice}, then `} />}run <code>{command}</code>
+          Next: {advice && <Prose text={`${advice}, then `} />}
+          <Prose text={button ? `press ${button}` : `run \`${command}\``} />
         </p>
       )}
       <p class="muted">

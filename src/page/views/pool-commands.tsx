@@ -15,14 +15,33 @@ const COMMANDS = {
 } as const
 type Verb = keyof typeof COMMANDS
 
-/**
- * Renders the commands that the user may run on a pool. With `onlyRecovery`, as in the list of pools, it shows only
- * Resume, and Undo for a broken pool.
- */
-export function PoolCommands({ pool, onlyRecovery }: { pool: Item<'pools'>; onlyRecovery: boolean }) {
+/** Where a pool is shown: in the list of pools, or on its own page. */
+export type PoolPlace = 'list' | 'pool'
+
+/** Returns the commands that the user may run on a pool. The list of pools has only Resume, and Undo for a broken pool. */
+function buttonsOf(pool: Item<'pools'>, view: PoolPlace): Verb[] {
   const isBroken = (pool.failedUpgrade ?? pool.stalled) !== undefined
   const recovers: Record<Verb, boolean> = { undo: isBroken, pause: false, resume: true }
-  const verbs = pool.may.filter((verb) => verb !== 'lease').filter((verb) => !onlyRecovery || recovers[verb])
+  return pool.may.filter((verb) => verb !== 'lease').filter((verb) => view === 'pool' || recovers[verb])
+}
+
+/** Replaces the commands in a message with the buttons that the user has for them. A command with options has no button. */
+export const namingButtons = (message: string, pool: Item<'pools'>, view: PoolPlace): string =>
+  buttonsOf(pool, view).reduce(
+    (text, verb) => text.replaceAll(`\`kobe pool ${verb} ${pool.name}\``, `the ${COMMANDS[verb].label} button`),
+    message,
+  )
+
+/** Does the same for an entry of the attention list, which stands above the list of pools. */
+export function entryWithButtons(entry: Item<'attention'>, pools: readonly Item<'pools'>[] = []) {
+  const pool = pools.find(({ name }) => name === entry.pool)
+  if (pool === undefined) return entry
+  const verb = buttonsOf(pool, 'list').find((one) => entry.command === `kobe pool ${one} ${pool.name}`)
+  return { ...entry, cause: namingButtons(entry.cause, pool, 'list'), button: verb && COMMANDS[verb].label }
+}
+
+export function PoolCommands({ pool, view }: { pool: Item<'pools'>; view: PoolPlace }) {
+  const verbs = buttonsOf(pool, view)
   return (
     <>
       {verbs.map((verb) => (

@@ -12,7 +12,7 @@ import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
 import { momentOf } from '../time.ts'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
-import { PoolCommands } from './pool-commands.tsx'
+import { entryWithButtons, namingButtons, PoolCommands, type PoolPlace } from './pool-commands.tsx'
 import { History } from './pool-history.tsx'
 import { Usage } from './pool-usage.tsx'
 
@@ -51,7 +51,7 @@ export function Pools() {
   )}, ${sum((pool) => pool.leased)} leased`
   return (
     <View title="Pools" about={pools && about} tools={<Filter of="pools" />}>
-      <AttentionList entries={attention} />
+      <AttentionList entries={attention.map((entry) => entryWithButtons(entry, pools))} />
       {pools && members ? <PoolCards pools={pools} members={members} listed={attention} /> : <Loading what="pools" />}
     </View>
   )
@@ -79,7 +79,7 @@ function PoolCards({ pools, members, listed }: { pools: readonly PoolItem[]; mem
   )
 }
 
-function headingOf(pool: PoolItem, members: Members, view: 'list' | 'pool') {
+function headingOf(pool: PoolItem, members: Members, view: PoolPlace) {
   const { policy, queueDepth, outdated, may } = pool
   const facts = [
     pool.schedule ? `Keeps ${describeSize(pool.schedule, momentOf)}` : `Keeps ${policy.warmTarget} warm`,
@@ -101,7 +101,7 @@ function headingOf(pool: PoolItem, members: Members, view: 'list' | 'pool') {
     about: facts.filter(Boolean).join(' · '),
     tools: (
       <>
-        <PoolCommands pool={pool} onlyRecovery={view === 'list'} />
+        <PoolCommands pool={pool} view={view} />
         {may.includes('lease') && <Action label="Lease" primary dialog={<LeaseDialog pools={[pool]} />} />}
       </>
     ),
@@ -111,31 +111,29 @@ function headingOf(pool: PoolItem, members: Members, view: 'list' | 'pool') {
 /** Matches the reasons of the notes that explain why a pool is waiting. The member tiles already show its single steps. */
 const WAITS = /^(AtCeiling|Backoff|CapacityBlocked|CreatesLimited|HoldingFor\w+|UpgradePaused)$/
 
-function whyWaiting({ notes, floor }: PoolItem, members: Members): string[] {
+function whyWaiting({ notes }: PoolItem, members: Members): string[] {
   const delayed = members.find(({ state, message }) => state !== 'leased' && message !== undefined)
   const lines = notes
     .filter(({ reason, level }) => level === 'Warning' || WAITS.test(reason))
-    .map(({ reason, message }) =>
-      reason === 'HoldingForFloor' ? `The upgrade waits for a new member, so that ${floor} stay ready` : message,
-    )
+    .map(({ message }) => message)
   // A fixed line is shown during an upgrade, because a line that came and went with every member would make the layout jump.
   if (lines.length === 0 && isUpgrading(members)) lines.push('Outdated members are being replaced')
   return delayed ? [...lines, `${delayed.name}: ${delayed.message}`] : lines
 }
 
-function PoolState({ pool, members, listed = [] }: { pool: PoolItem; members: Members; listed?: Listed }) {
+function PoolState({ pool, members, listed }: { pool: PoolItem; members: Members; listed?: Listed }) {
   const cause = stalledCause(pool) ?? pool.notice
-  if (listed.some((entry) => entry.pool === pool.name && entry.reason === cause?.reason))
+  if (listed?.some((entry) => entry.pool === pool.name && entry.reason === cause?.reason))
     return <MemberPicture pool={pool} members={members} />
   return (
     <>
       <MemberPicture pool={pool} members={members} />
       {cause ? (
         <Notice tone={stalledCause(pool) ? 'bad' : 'warn'}>
-          <Sentence text={cause.message} />
+          <Sentence text={namingButtons(cause.message, pool, listed ? 'list' : 'pool')} />
         </Notice>
       ) : (
-        <Remarks lines={whyWaiting(pool, members)} />
+        <Remarks lines={whyWaiting(pool, members).map((line) => namingButtons(line, pool, listed ? 'list' : 'pool'))} />
       )}
     </>
   )
@@ -160,7 +158,7 @@ export function Pool({ name }: { name: string }) {
         <PoolState pool={pool} members={own} />
         <Remarks
           lines={[pool.pinned, pool.paused].flatMap((line) =>
-            line && line !== (stalledCause(pool) ?? pool.notice)?.message ? line : [],
+            line && line !== (stalledCause(pool) ?? pool.notice)?.message ? namingButtons(line, pool, 'pool') : [],
           )}
         />
         {pool.schedule && <p class="muted">Schedule: {pool.schedule.windows.join('; ')}</p>}

@@ -143,11 +143,11 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
       addons: [{ name: 'typo', manifest: '{apiVersion: v1, kind: Typo, metadata: {name: a}}' }],
     })
     await until('the upgrade has failed', async () => (await stage.api.call('getPool', { params })).failedUpgrade)
-    for (const text of ['Upgrade failed', 'spec.addons[typo] added', /kobe pool undo ci/]) await tab.see(text)
+    for (const text of ['Upgrade failed', 'spec.addons[typo] added', /the Undo button returns to/]) await tab.see(text)
     expect(await tab.audit()).toEqual([])
     await stage.api.call('undoPool', { params, body: {} })
     await stage.api.call('pausePool', { params })
-    for (const text of ['Pinned', /undone/, /kobe pool resume ci/]) await tab.see(text)
+    for (const text of ['Pinned', /undone/, /for the Resume button/]) await tab.see(text)
     await stage.patchPool('ci', { addons: [] })
     await stage.api.call('resumePool', { params })
     await until(

@@ -45,9 +45,7 @@ describe('a source of the spec hash', () => {
     expect(uids(world, 'b')).toEqual(before.b)
     const [line, ...more] = specChanges(world)
     expect(more).toEqual([])
-    expect(line).toMatch(
-      /^a: Spec changed: spec \(the spec of the pool\)( and workload \(.*\))?: spec\.cluster\.version; spec hash/,
-    )
+    expect(line).toMatch(/^a: Revision 2 changes the pool's template: spec\.cluster\.version$/)
     await world.operator().deps.recorder.flush()
     const { items } = await host.client.list(EVENTS, { namespace: world.namespace })
     expect(items.filter(({ reason }) => reason === 'SpecChanged')).toHaveLength(1)
@@ -67,7 +65,7 @@ describe('a source of the spec hash', () => {
     await host.client.patch(BOOTSTRAP_CONFIGS, { name: 'seed', namespace }, { type: 'merge', body })
     await rolled(world, 'a', before.a)
     expect(uids(world, 'b')).toEqual(before.b)
-    expect(specChanges(world)).toEqual([expect.stringContaining('a: Spec changed: bootstraps (')])
+    expect(specChanges(world)).toEqual([expect.stringContaining('a: Revision 2 changes a BootstrapConfig')])
     expect(JSON.stringify(world.logs)).not.toContain('hunter2')
   })
 
@@ -85,7 +83,7 @@ describe('a source of the spec hash', () => {
     await rolled(world, 'a', before.a)
     expect(uids(world, 'b')).toEqual(before.b)
     expect(specChanges(world)).toEqual([
-      expect.stringContaining('a: Spec changed: operator (KOBE_SYNC_IMAGE of the operator); spec hash'),
+      expect.stringContaining("a: Revision 2 changes the operator's KOBE_SYNC_IMAGE"),
     ])
     expect(world.members('a')[0]?.status?.createdWith?.kobeSyncImage).toBe('sync:2')
     await vkobe.close()
@@ -105,7 +103,7 @@ describe('a source of the spec hash', () => {
     await rolled(world, 'a', before.a)
     expect(uids(world, 'b')).toEqual(before.b)
     expect(specChanges(world)).toEqual([
-      expect.stringContaining('a: Spec changed: workload (what the backend makes of it); spec hash'),
+      expect.stringContaining('a: Revision 2 changes what the backend creates for a member'),
     ])
   })
 
@@ -131,7 +129,9 @@ describe('a source of the spec hash', () => {
     expect(world.pool('a')?.status?.currentSpecHash).toBe(currentSpecHash)
     expect(uids(world, 'a')).toEqual(expect.arrayContaining(before))
     // An edit of the gates replaces no member, but it makes a revision.
-    expect(specChanges(world)).toEqual(what === 'readinessGates' ? [expect.stringContaining('revision 2')] : [])
+    expect(specChanges(world)).toEqual(
+      what === 'readinessGates' ? [expect.stringContaining('Revision 2 changes the readiness gates')] : [],
+    )
   })
 })
 

@@ -104,7 +104,7 @@ describe.runIf(needs('kubectl'))('the sources of drift', () => {
     expect(await uidsOf('plain')).toEqual(before.plain)
     const line = specChanges().at(-1)
     say(line ?? '')
-    expect(line).toContain('seeded: Spec changed: bootstraps (the content of its BootstrapConfigs)')
+    expect(line).toMatch(/seeded: Revision \d+ changes a BootstrapConfig/)
     expect(kobe.log()).not.toContain('hunter2')
   })
 
@@ -168,8 +168,6 @@ describe.runIf(needs('kubectl'))('the sources of drift', () => {
     expect(await hashOf('plain')).toBe(before[1])
     const lines = specChanges().slice(said)
     say(...lines)
-    expect(lines).toEqual([
-      expect.stringContaining('virtual: Spec changed: operator (KOBE_SYNC_IMAGE of the operator); spec hash'),
-    ])
+    expect(lines).toEqual([expect.stringMatching(/virtual: Revision \d+ changes the operator's KOBE_SYNC_IMAGE/)])
   })
 })

@@ -76,8 +76,8 @@ function decideWithProof(facts: PoolFacts, planned: PartialPlan, wanted: number)
   if (!facts.proof.isPending || facts.options.maxRecycling === 0) return decide(facts, planned, wanted)
   if (needsPlaceForTrial(facts, planned)) return decide(facts, planned, 1)
   const message = facts.proof.triesGates
-    ? 'Holding drift recycle: no member has passed the edited readiness gates'
-    : 'Holding drift recycle: no member of the new template is Ready with its addons started'
+    ? 'Outdated members stay until a member has passed the edited readiness gates'
+    : 'Outdated members stay until a member of the new template is Ready with its addons started'
   return { allowed: 0, hold: { reason: Reason.UpgradeHeld, message } }
 }
 
@@ -117,7 +117,7 @@ function decide(facts: PoolFacts, planned: PartialPlan, wanted: number): Decisio
   if (heldBy === 'none') return { allowed }
   if (heldBy === 'limit') return { allowed, hold: limited(inFlight + allowed, options.maxRecycling) }
   const left = available - allowed
-  return { allowed, hold: left <= options.floor ? floorHold(left, options.floor) : surgeHold(left) }
+  return { allowed, hold: left <= options.floor ? floorHold(left, options.floor) : SURGE_HOLD }
 }
 
 /**
@@ -137,7 +137,7 @@ function mustKeepOne({ options, by, members, now }: PoolFacts, planned: PartialP
 
 const limited = (inFlight: number, limit: number) => ({
   reason: Reason.RecyclingLimited,
-  message: `Holding drift recycle: ${plural(inFlight, 'member is', 'members are')} being recycled, and maxRecycling is ${limit}`,
+  message: `The next outdated member waits, because ${plural(inFlight, 'member is', 'members are')} being replaced and maxRecycling is ${limit}`,
   level: 'Debug' as const,
 })
 
@@ -146,7 +146,7 @@ const floorHold = (ready: number, floor: number) => ({
   message: `${HOLDING} (ready ${ready}, floor ${floor})`,
 })
 
-const surgeHold = (ready: number) => ({
+const SURGE_HOLD = {
   reason: Reason.HoldingForSurge,
-  message: `Holding drift recycle: the last ${ready} Ready member stays until its replacement is Ready`,
-})
+  message: 'The last Ready member stays until its replacement is Ready',
+}
