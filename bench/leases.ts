@@ -1,6 +1,6 @@
 /**
  * Leases under load, on members made in memory: what the operator itself costs.
- *   burst       -> 300 requests at once on 300 warm members
+ *   burst       -> 300 requests at once on 300 warm members; the median of five such bursts
  *   load        -> 50 requests a second for 30 s, whatever the answers: POST to kubeconfig in hand, writes per lease, event loop
  *   churn       -> the same, each lease given back at once, so that 50 members a second are destroyed and made as well
  *   queue       -> leases wait, capacity comes, steadily and ten at once: from a Ready member to the lease that is bound to it
@@ -22,7 +22,8 @@ import { measureQueue } from './support/lease-queue.ts'
 const { values } = parseArgs({
   options: {
     rate: { type: 'string', default: '50' },
-    seconds: { type: 'string' },
+    // The p99 of 30 s rests on 15 requests. In a shorter run, one pause of the garbage collector decides it.
+    seconds: { type: 'string', default: '30' },
     rounds: { type: 'string', default: '3' },
     root: { type: 'string', default: join(import.meta.dirname, '..') },
     leases: { type: 'string', default: '10000' },
@@ -32,10 +33,7 @@ const { values } = parseArgs({
   },
 })
 
-const asked = {
-  rate: Number(values.rate),
-  seconds: Number(values.seconds ?? (values.baseline === undefined ? 30 : 10)),
-}
+const asked = { rate: Number(values.rate), seconds: Number(values.seconds) }
 
 type Part = (kobe: FakeKobe, operator: FakeOperator) => Promise<object>
 const PARTS: Readonly<Record<string, Part>> = {
@@ -104,7 +102,7 @@ if (values.baseline === undefined) await measureAll()
 else {
   process.exitCode = compareWithBaseline({
     name: 'leases',
-    args: ['--only', 'load,burst', '--rate', values.rate, '--seconds', String(asked.seconds)],
+    args: ['--only', 'load,burst', '--rate', values.rate, '--seconds', values.seconds],
     baseline: values.baseline,
     rounds: Number(values.rounds),
     sharesScript: true,

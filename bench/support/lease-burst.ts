@@ -1,16 +1,21 @@
 /**
- * Sends as many requests at once as there are warm members, and measures the time and cost until the last one is bound. It runs twice: on
- * an operator that has bound nothing yet (`first`), whose code is not compiled yet, and on one that has.
+ * Sends as many requests at once as there are warm members, and measures the time and cost until the last one is bound. It runs once
+ * on an operator that has bound nothing yet (`first`), whose code is not compiled yet, and then several times, of which the median counts.
  */
 import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-kobe.ts'
 import { measureShare } from '../../test/support/harness/processor-share.ts'
 import { summarize } from './statistics.ts'
 
 const BURST = 300
+/** A single burst is too short to be compared within a tenth. */
+const BURSTS = 5
 
 export async function measureBurst(kobe: FakeKobe, operator: FakeOperator) {
   const first = await measure(kobe, operator, 'burst-first')
-  return { ...(await measure(kobe, operator, 'burst')), first }
+  const later: (typeof first)[] = []
+  for (let index = 0; index < BURSTS; index += 1) later.push(await measure(kobe, operator, `burst-${index}`))
+  const median = later.toSorted((a, b) => a.tookMs - b.tookMs)[Math.floor(BURSTS / 2)] as typeof first
+  return { ...median, everyTookMs: later.map(({ tookMs }) => tookMs), first }
 }
 
 async function measure(kobe: FakeKobe, operator: FakeOperator, pool: string) {
