@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { engineDiskFullMessage, noSpaceMessage } from '../api/member-messages.ts'
 import { EngineError } from '../backends/embedded/container-engine/engine.ts'
-import { engineDiskFullMessage, noSpaceMessage } from '../backends/embedded/member-messages.ts'
 import { stalledPoolError } from '../client/wait-for-lease.ts'
 import { handleError } from './handle-error.ts'
 

@@ -1,7 +1,7 @@
 /** Turns the error that ended a command into a message on stderr and an exit code. */
 
+import { engineDiskFullMessage, memberMessageKind, NO_SPACE } from '../api/member-messages.ts'
 import { EngineError } from '../backends/embedded/container-engine/engine.ts'
-import { engineDiskFullMessage, memberMessageKind, NO_SPACE } from '../backends/embedded/member-messages.ts'
 import { printableLines } from '../base/control-characters.ts'
 import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'

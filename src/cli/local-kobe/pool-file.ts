@@ -1,13 +1,13 @@
 /** Reads the file of `--pool-file`: one ClusterPool, which is used instead of the default pool, and any BootstrapConfigs that it needs. */
 
 import { DEFAULT_KUBERNETES } from '../../api/kubernetes-versions.ts'
+import { memberMessageKind } from '../../api/member-messages.ts'
 import type { DraftObject, KubeObject } from '../../api/resource.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { API_VERSION, BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
-import { memberMessageKind } from '../../backends/embedded/member-messages.ts'
 import type { KobeError } from '../../client/errors.ts'
 import { type FieldPath, mappingAt, type ParsedFile, readUserFile } from '../../client/user-file.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'

@@ -9,11 +9,16 @@ import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import {
+  containerEndedMessage,
+  engineDiskFullMessage,
+  memberMessageKind,
+  NO_SPACE,
+} from '../../../api/member-messages.ts'
 import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { callEngine, causeIn, EngineError } from '../container-engine/engine.ts'
 import type { MemberObservation } from '../lifecycle/member-plan.ts'
 import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
-import { containerEndedMessage, engineDiskFullMessage, memberMessageKind, NO_SPACE } from '../member-messages.ts'
 import type { DetachedProcesses } from '../processes/detached-process.ts'
 import { identify, type ProcessIdentity, signalProcess } from '../processes/process-identity.ts'
 import { livingProcess } from '../processes/process-runner.ts'

@@ -4,11 +4,11 @@
  */
 
 import { DEFAULT_KUBERNETES } from '../../../api/kubernetes-versions.ts'
+import { versionUnavailableMessage } from '../../../api/member-messages.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import type { MemberState, MemberTarget } from '../../backend.ts'
 import { EngineError } from '../container-engine/engine.ts'
 import { provideVersion } from '../container-engine/node-image.ts'
-import { versionUnavailableMessage } from '../member-messages.ts'
 import type { NodeRuntime } from '../records/member-record.ts'
 
 type Member = Pick<MemberTarget, 'name' | 'uid'>

@@ -1,9 +1,9 @@
 /** Defines the member states that a launcher reports, and maps system errors to them. */
 
+import { noSpaceMessage } from '../../../api/member-messages.ts'
 import { codeOf } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { isEngineName } from '../container-engine/engine.ts'
-import { noSpaceMessage } from '../member-messages.ts'
 import type { MemberRecord, Storage } from '../records/member-record.ts'
 
 export interface LaunchState {

@@ -10,10 +10,10 @@
  * - Otherwise it is started when its backoff is over.
  */
 
+import { slowStartMessage } from '../../../api/member-messages.ts'
 import { backoffMs } from '../../../base/backoff.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
-import { slowStartMessage } from '../member-messages.ts'
 import type { FailureCode, FailureRecord, Launch, MemberRecord, ReadyRecord } from '../records/member-record.ts'
 import { NODE_CONTAINER } from '../records/member-record.ts'
 

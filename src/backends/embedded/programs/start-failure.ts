@@ -1,7 +1,7 @@
 /** Explains why a control plane could not start and what to do. Members load this file, so it imports nothing heavy. */
 
+import { noSpaceMessage } from '../../../api/member-messages.ts'
 import { errorMessage } from '../../../base/error-message.ts'
-import { noSpaceMessage } from '../member-messages.ts'
 import type { FailureCode, MemberRecord } from '../records/member-record.ts'
 import { memberFile } from '../records/member-record.ts'
 

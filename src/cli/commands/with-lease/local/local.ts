@@ -6,11 +6,11 @@
 
 import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
+import { memberMessageKind } from '../../../../api/member-messages.ts'
 import type { ClusterPool } from '../../../../api/v1alpha1/cluster-pool.ts'
 import { runsContainers } from '../../../../api/v1alpha1/runs-containers.ts'
 import { removeContainersOf } from '../../../../backends/embedded/containers/state-containers.ts'
 import { createEmbeddedBackend } from '../../../../backends/embedded/embedded-backend.ts'
-import { memberMessageKind } from '../../../../backends/embedded/member-messages.ts'
 import { NODE_CONTAINER } from '../../../../backends/embedded/records/member-record.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { isRecord } from '../../../../base/is-record.ts'
