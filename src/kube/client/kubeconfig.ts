@@ -2,9 +2,10 @@
 
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { parseDocument, YAMLError } from 'yaml'
+import { Lexer, parseDocument, YAMLError } from 'yaml'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { MAX_FILE_BYTES, overTheLimit } from '../../base/size-limits.ts'
+import { yamlExcess } from '../../base/structure-limits.ts'
 import { decodeText, MISPLACED_NO_BREAK_SPACE } from '../../base/text-encoding.ts'
 import { PROXY_SCHEMES } from '../../net/proxy-agent.ts'
 import type { Clock } from '../clock.ts'
@@ -45,6 +46,12 @@ function named(config: Fields, list: string, name: string | undefined, part: str
 export function parseKubeconfig(source: KubeconfigSource): Fields {
   // kubectl also takes a lone carriage return for the end of a line.
   const content = source.text.replace(/\r\n?/g, '\n')
+  const excess = yamlExcess(new Lexer().lex(content))
+  if (excess !== undefined) {
+    throw new KubeconfigError(
+      `kubeconfig: it ${excess.problem} (${lineAt(content, excess.offset)}): check that it is the right file`,
+    )
+  }
   try {
     // YAML merge keys are enabled because kubectl accepts them. The check for duplicate keys is off, and keys must be
     // strings, because comparing keys would take quadratic time.
@@ -66,12 +73,13 @@ export function parseKubeconfig(source: KubeconfigSource): Fields {
   }
 }
 
+const lineAt = (content: string, offset: number): string => `line ${content.slice(0, offset).split('\n').length}`
+
 /** Returns the line of a syntax error, and names the character if it is one that looks like a space. */
 function describePlace(content: string, { code, pos }: YAMLError): string {
-  const lineAt = (offset: number): string => `line ${content.slice(0, offset).split('\n').length}`
   const invisible = content.search(MISPLACED_NO_BREAK_SPACE)
-  if (invisible >= 0) return `${lineAt(invisible)}: a no-break space stands where YAML needs a space`
-  return `${lineAt(pos[0])}${code === 'TAB_AS_INDENT' ? ': a tab stands where YAML needs spaces' : ''}`
+  if (invisible >= 0) return `${lineAt(content, invisible)}: a no-break space stands where YAML needs a space`
+  return `${lineAt(content, pos[0])}${code === 'TAB_AS_INDENT' ? ': a tab stands where YAML needs spaces' : ''}`
 }
 
 /** kubectl reads YAML 1.1, in which these words are true too. */
