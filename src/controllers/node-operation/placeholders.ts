@@ -12,6 +12,7 @@ import { Label } from '../../api/v1alpha1/labels.ts'
 import type { MakeRoom } from '../../api/v1alpha1/make-room.ts'
 import { COMPONENT_LABEL, podsOf } from '../../core/node-jobs/node-pod.ts'
 import { CREATED_AT, PLACEHOLDER_COMPONENT, renderPlaceholder } from '../../core/node-jobs/placeholder-job.ts'
+import type { NodesObserved } from '../../core/nodes/model.ts'
 import type { Placeholder, PlaceholderJob, RoomFacts } from '../../core/nodes/room-facts.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
@@ -45,7 +46,10 @@ export class Placeholders {
     this.#clock = clock
   }
 
-  async observe({ cluster, operation }: Pick<NodesObserved, 'cluster' | 'operation'>, session: ClusterSession | undefined): Promise<RoomFacts> {
+  async observe(
+    { cluster, operation }: Pick<NodesObserved, 'cluster' | 'operation'>,
+    session: ClusterSession | undefined,
+  ): Promise<RoomFacts> {
     const { makeRoom } = cluster.spec.drain
     if (!session || !makeRoom || lockOf(cluster)?.uid !== operation.metadata.uid) return {}
     if (this.#refusal && this.#clock.monotonic() >= this.#refusal.at + RETRY_MS) this.#refusal = undefined

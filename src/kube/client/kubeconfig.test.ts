@@ -102,6 +102,8 @@ users: [{name: u, user: {token: t}}]
 
   it.each([
     ['text that is no YAML', 'a: [', /neither YAML nor JSON/],
+    ['lists nested without end', `a: ${'['.repeat(5000)}`, /\(line 1\): check that it is the right file/],
+    ['a tab for indentation', 'a:\n\tb: c', /line 2: a tab stands where YAML needs spaces/],
     ['no current context', '{}', /contexts has no entry/],
     [
       'a context without its cluster',
