@@ -228,7 +228,7 @@ module.exports = {
       TOP,
     ]),
     only('page', 'the web page knows only the HTTP API, through its generated types.', '^src/page/', [
-      '^src/(client/|api/causes)',
+      '^src/(client/|api/(causes|remedy))',
     ]),
     only(
       'cli',

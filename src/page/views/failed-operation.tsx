@@ -2,7 +2,6 @@
 import type { ComponentChildren } from 'preact'
 import { withoutCodes } from '../../api/causes.ts'
 import { remedyOf } from '../../api/remedy.ts'
-import type { FormerSettings } from '../../api/v1alpha1/operation-result.ts'
 import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
 import type { Item } from '../live.ts'
 import { Action } from '../parts/dialog.tsx'
@@ -14,6 +13,7 @@ import { call } from '../session.ts'
 
 type ClusterItem = Item<'clusters'>
 type OperationItem = Item<'operations'>
+type FormerSettings = NonNullable<NonNullable<OperationItem['result']>['formerSettings']>[number]
 
 interface Props {
   readonly operation: OperationItem

@@ -75,7 +75,7 @@ it('keeps ten revisions with an Event for each, and only as many templates as th
   await world.operator().deps.recorder.flush()
   const { items } = await world.client.list(EVENTS, { namespace: world.namespace })
   const changes = items.filter(({ reason }) => reason === 'SpecChanged').map(({ message }) => message)
-  expect(changes).toEqual(Array(15).fill(expect.stringMatching(/: spec.cluster.version; .* revision \d+$/)))
+  expect(changes).toEqual(Array(15).fill(expect.stringMatching(/^Revision \d+ changes .*: spec.cluster.version$/)))
 
   await world.command({ verb: 'undo', to: 8 })
   await world.patchPool('a', { upgradePolicy: { keptTemplates: 0 } })

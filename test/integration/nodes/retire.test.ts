@@ -50,7 +50,7 @@ describe('a good pool', () => {
       })
       const { phase, message, plan } = await world.retire()
       expect([phase, message]).toEqual(['Succeeded', '5 nodes retired'])
-      expect(atFirstEviction).toEqual([OLD, OLD, ['worker-1']])
+      expect(atFirstEviction).toEqual([OLD, [...OLD, ...NEW], ['worker-1']])
       expect([world.evictions.length, world.fewestReady('web'), world.fewestReady('db')]).toEqual([8, 4, 2])
       expect([world.hostsOf('web'), world.cordoned(), world.excluded(), world.guarded()]).toEqual([NEW, OLD, OLD, []])
       expect(plan.moves).toEqual([
@@ -112,7 +112,7 @@ describe('a bad pool', () => {
         expect([phase, result.suspects.length, world.commands]).toEqual(['Failed', 1, []])
         expect(message).toContain('ImagePullBackOff')
         expect(world.evictions.map(({ node }) => node)).toEqual(['worker-1', result.suspects[0]])
-        expect([world.cordoned(), world.excluded(), world.guarded()]).toEqual([result.suspects, [], []])
+        expect([world.cordoned(), world.excluded(), world.guarded()]).toEqual([result.suspects, [], result.suspects])
         expect([world.readyPods('web').length, world.readyPods('db').length]).toEqual([5, 3])
       },
       BAD_IMAGE,
