@@ -100,5 +100,7 @@ function describePool(pool: PoolView): string {
   const { phase, ready, leased, creating, recycling, queueDepth, unproven, notice } = pool
   const counts = `${ready} ready, ${leased} leased, ${creating} creating, ${recycling} recycling`
   const upgrade = unproven || cannotRefill(pool) ? `; ${notice?.message ?? 'the new template has not worked yet'}` : ''
-  return `${phase ?? 'Unknown'}: ${counts}, ${queueDepth} in the queue${upgrade}`
+  // The phase only counts members, so `Healthy` would contradict the wait.
+  const state = unproven && phase === 'Healthy' ? 'Unproven' : (phase ?? 'Unknown')
+  return `${state}: ${counts}, ${queueDepth} in the queue${upgrade}`
 }

@@ -1,6 +1,6 @@
 /**
  * Defines the record that a run of `kobe node maintain` or `kobe node retire` stores in its cluster, so that the run
- * can be resumed. The record never contains the text or output of a command.
+ * can be resumed. The record never contains the arguments or output of a command.
  */
 
 import type { MakeRoom } from '../../api/v1alpha1/make-room.ts'
@@ -62,6 +62,8 @@ export interface RunOptions {
   readonly orderBy?: string
   /** Whether `--scheduled` began the run, and so may continue it. */
   readonly scheduled?: boolean
+  /** With `--scheduled`, the file name of the program that runs for each node. Its arguments may be secret, and are not stored. */
+  readonly program?: string
   readonly overrides?: Overrides
 }
 

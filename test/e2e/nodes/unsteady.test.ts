@@ -68,7 +68,7 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     await expectEnd(late, 5, 'with 3 nodes to go', 'repeat your command line;')
 
     await closeBudget()
-    await expectEnd(tonight(), 9, 'Continuing the run that began at', 'the run has failed')
+    await expectEnd(tonight(), 9, 'Continuing the run', '--only-if is not asked again', 'the run has failed')
     const killed = tonight()
     await killed.says('draining')
     killed.child.kill('SIGKILL')
@@ -97,9 +97,22 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     const killed = world.maintain('--scheduled --node worker-2')
     await killed.runsFor('worker-2')
     killed.child.kill('SIGKILL')
-    await expectEnd(world.maintain('--scheduled --node worker-2'), 11, 'a command of this run may still be running')
+    await expectEnd(
+      world.maintain('--scheduled --node worker-2'),
+      11,
+      'may still be running',
+      'add --resume with --retry worker-2',
+    )
     await expectEnd(world.maintain('--scheduled --accept-damage'), 2, 'add --resume to accept the damage once')
     expect(world.ran()).toEqual(['worker-1', 'worker-2'])
+  })
+
+  test('--scheduled warns when it continues a run with another program', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'exit 1')
+    await expectEnd(world.maintain('--scheduled --node worker-1'), 9, 'the run has failed')
+    const other = world.shell('kobe node maintain --yes --settle-time 0s --scheduled --node worker-1 -- true')
+    await expectEnd(other, 0, 'and continues with true')
   })
 
   test('--order-by takes one value after another, as its plan says, and names an uncordon', async () => {

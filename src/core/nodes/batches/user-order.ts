@@ -42,11 +42,10 @@ export function orderNotes(facts: RunFacts, batches: readonly { readonly members
   const members = batches.flatMap((batch) => batch.members)
   const { orderBy } = facts.observed.operation.spec
   if (orderBy === undefined || members.length === 0) return []
+  if (positions(facts).size === 0)
+    return [note(NodeReason.NoData, `no node has the label ${orderBy}, so it does not change the order`, 'Warning')]
   const values = valuesOf(facts, members)
-  if (values.length === 0)
-    return [
-      note(NodeReason.NoData, `no chosen node has the label ${orderBy}, so it does not change the order`, 'Warning'),
-    ]
+  if (values.length === 0) return [note(NodeReason.BatchClaimed, `none of these nodes has the label ${orderBy}`)]
   const { length } = members.filter((member) => orderValue(facts, member) === undefined)
   const rest = length === 0 ? '' : `, and then ${plural(length, 'node')} without it`
   return [note(NodeReason.BatchClaimed, `nodes go by the label ${orderBy}: ${someOf(values, MAX_VALUES)}${rest}`)]

@@ -40,7 +40,14 @@ import { endRun, requireNoneLeftOut } from './end-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
 import { requireProgram, runNodeCommand } from './node-command.ts'
-import { asScheduledResume, newRecord, recordToResume, refuseOtherCommand, refuseUnfinished } from './prepare.ts'
+import {
+  asScheduledResume,
+  newRecord,
+  otherProgramWarning,
+  recordToResume,
+  refuseOtherCommand,
+  refuseUnfinished,
+} from './prepare.ts'
 import { askRequester, requireReportFile } from './report-file.ts'
 import { type MaintainRequest, parseRequest, parseRetirement } from './request.ts'
 import { RunChecks } from './run-checks.ts'
@@ -101,8 +108,12 @@ async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | 
   refuseOtherCommand(request, stored)
   if (!mayResume || stored === undefined) return [request, stored]
   const resumed = asScheduledResume(request, stored)
-  if (isText(session.context))
-    session.context.output.line(`Continuing the run that began at ${stored.record?.startedAt}.`)
+  const { context } = session
+  const aboutOnlyIf = request.onlyIf ? ' It keeps its nodes, so --only-if is not asked again.' : ''
+  if (isText(context))
+    context.output.line(`Continuing the run that began at ${stored.record?.startedAt}.${aboutOnlyIf}`)
+  const warning = otherProgramWarning(request, stored)
+  if (warning !== undefined) context.output.note(`kobe: warning: ${warning}`)
   return resumed
 }
 

@@ -1,5 +1,6 @@
 /** Builds the record of a new or resumed run, and refuses the run, before any node is changed, if it conflicts with the stored record. */
 
+import { basename } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
@@ -45,6 +46,20 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun 
   )
 }
 
+const programOf = ({ command }: MaintainRequest): string => basename(command[0] ?? '')
+
+const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options']> => ({
+  scheduled: true,
+  program: programOf(request),
+})
+
+/** Returns a warning if `--scheduled` continues a run with another program, which may belong to another schedule. */
+export function otherProgramWarning(request: MaintainRequest, { record }: StoredRun): string | undefined {
+  const former = record?.options.program
+  if (former === undefined || former === programOf(request)) return undefined
+  return `this run began with ${former}, and continues with ${programOf(request)}, so the nodes that are left do not get ${former}; give each schedule selectors of its own`
+}
+
 /**
  * Returns the request and the stored run with which `--scheduled` continues. Its command line is complete, so an option
  * that has been removed from it no longer applies. The number of checks is kept, so that a missing one is refused.
@@ -56,7 +71,7 @@ export function asScheduledResume(request: MaintainRequest, stored: StoredRun): 
   const options = omitUndefined<RunRecord['options']>({
     ...RUN_DEFAULTS,
     checks: record.options.checks,
-    scheduled: true,
+    ...scheduledOptions(request),
   })
   return [
     { ...request, mode: 'resume', onlyIf: undefined },
@@ -86,7 +101,7 @@ export function newRecord(request: MaintainRequest, stored: StoredRun | undefine
   return omitUndefined({
     id: `${verb}-${randomHex(4)}`,
     startedAt: formatTimestamp(Date.now()),
-    options: { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && { scheduled: true }) },
+    options: { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) },
     selection,
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
     commands: new Map(),
@@ -157,11 +172,16 @@ export function recordToResume(
       wayOut(request, record, suspects).advice,
     )
   refuseDeleted(record, nodes)
+  refuseRunningCommands(request, record, stored.writer)
+  return record
+}
+
+function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writer: StoredRun['writer']): void {
   const unknown = unfinishedCommands(record).filter(([, command]) => mayStillRun(command))
-  if (unknown.length === 0) return record
+  if (unknown.length === 0) return
   throw refusal(
     'a command of this run may still be running',
     unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
-    `check the node, and ${stored.writer}; then add ${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}`,
+    `check the node, and ${writer}; then add ${request.isScheduled ? '--resume with ' : ''}${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}`,
   )
 }

@@ -48,6 +48,7 @@ export function wayOut(
     '--resume',
     ...retries,
     ...checks,
+    ...(request.reportFile === undefined ? [] : ['--report', request.reportFile]),
     ...(request.isConfirmed ? ['--yes'] : []),
   ]
   const choices =
