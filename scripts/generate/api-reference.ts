@@ -2,6 +2,7 @@
 import { parse } from 'yaml'
 import { describeApi } from '../../src/http/describe-api.ts'
 import { API_ERRORS } from '../../src/http/errors.ts'
+import { withInlineSchemas } from '../../src/http/server/named-schemas.ts'
 import { KOBE_VERSION } from '../../src/version.ts'
 import { type Generator, readFromRoot, withParts } from './generated-files.ts'
 
@@ -40,7 +41,7 @@ export const apiReference: Generator = {
   name: 'api-reference',
   run: async () =>
     new Map([
-      ['docs/reference/http-routes.md', routesPage((await describeApi(KOBE_VERSION)) as Api)],
+      ['docs/reference/http-routes.md', routesPage(withInlineSchemas(await describeApi(KOBE_VERSION)) as Api)],
       withParts('docs/reference/errors.md', { reasons: errorTable() }),
       withParts('docs/reference/ci.md', { 'inputs and outputs': actionTables() }),
       withParts('docs/reference/libraries.md', {

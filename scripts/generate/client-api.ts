@@ -1,6 +1,7 @@
 /** Types and routes of the HTTP client, out of the same description as deploy/openapi.json. */
 import { compile, type JSONSchema } from 'json-schema-to-typescript'
 import { describeApi } from '../../src/http/describe-api.ts'
+import { withInlineSchemas } from '../../src/http/server/named-schemas.ts'
 import { KOBE_VERSION } from '../../src/version.ts'
 import type { Generator } from './generated-files.ts'
 
@@ -39,7 +40,9 @@ export const clientApi: Generator = {
   name: 'client',
   owns: [FOLDER],
   async run() {
-    const routes = routesOf((await describeApi(KOBE_VERSION)) as { paths: Record<string, Record<string, Operation>> })
+    // The library's types are reached through `Operations`, so a name in the document must not change them.
+    const document = withInlineSchemas(await describeApi(KOBE_VERSION))
+    const routes = routesOf(document as { paths: Record<string, Record<string, Operation>> })
     return new Map([
       [`${FOLDER}/api.ts`, await typesOf(routes)],
       [`${FOLDER}/routes.ts`, tableOf(routes)],

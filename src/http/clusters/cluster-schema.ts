@@ -32,7 +32,7 @@ const SettingsView = object(
     ),
     image: optional(text('Image of the machine. Only a replacement changes it.')),
   },
-  { additionalProperties: false },
+  { title: 'NodeSettings', additionalProperties: false },
 )
 
 const removable = <T extends TSchema>(setting: T) =>
@@ -51,7 +51,7 @@ const SettingsChange = object(
     affinityGroups: removable(SettingsView.properties.affinityGroups),
     image: removable(SettingsView.properties.image),
   },
-  { additionalProperties: false },
+  { title: 'NodeSettingsChange', additionalProperties: false },
 )
 
 export const SettingsByGroup = Type.Record(Type.String(), SettingsChange, {
@@ -67,7 +67,7 @@ export const SelectorBody = object(
     zones: optional(array('The machine must be in one of these zones.', text('One zone.'), { maxItems: 64 })),
     names: optional(array('The Node or machine must have one of these names.', text('One name.'), { maxItems: 512 })),
   },
-  { additionalProperties: false },
+  { title: 'NodeSelector', additionalProperties: false },
 )
 
 const { when, id, conditions, annotations } = RestartSchema.properties
@@ -77,7 +77,7 @@ const signals = ({ items, description = '' }: typeof conditions) =>
 export const RestartBody = object(
   'Also restart nodes whose settings are up to date.',
   { when, conditions: signals(conditions), annotations: signals(annotations), id },
-  { additionalProperties: false },
+  { title: 'RestartRequest', additionalProperties: false },
 )
 
 export const MaxUnavailable = Amount(
@@ -150,6 +150,7 @@ export const CreateClusterBody = object(
       array('As `spec.notifications` of a ManagedCluster.', partOfKind('One receiver.'), { maxItems: 8 }),
     ),
   },
+  { title: 'ClusterRequest' },
 )
 export type CreateClusterBody = Static<typeof CreateClusterBody>
 
@@ -167,16 +168,20 @@ export const StoreSettingsBody = object('Settings to store. Nodes change only in
 })
 export type StoreSettingsBody = Static<typeof StoreSettingsBody>
 
-const GroupView = object('One group.', {
-  name: text('Name of the group.'),
-  type: choice(NODE_TYPES, "Role of the group's nodes."),
-  nodes: optional(count('Number of nodes. All counts are absent until the cluster is first observed.')),
-  ready: optional(count('Available nodes.')),
-  outOfDate: optional(count('Nodes that differ from the settings of the group.')),
-  unavailable: optional(count('Nodes that are unavailable for any reason.')),
-  settings: SettingsView,
-  maxUnavailable: Amount('Maximum number of unavailable nodes.'),
-})
+const GroupView = object(
+  'One group.',
+  {
+    name: text('Name of the group.'),
+    type: choice(NODE_TYPES, "Role of the group's nodes."),
+    nodes: optional(count('Number of nodes. All counts are absent until the cluster is first observed.')),
+    ready: optional(count('Available nodes.')),
+    outOfDate: optional(count('Nodes that differ from the settings of the group.')),
+    unavailable: optional(count('Nodes that are unavailable for any reason.')),
+    settings: SettingsView,
+    maxUnavailable: Amount('Maximum number of unavailable nodes.'),
+  },
+  { title: 'NodeGroup' },
+)
 
 const clusterFields = {
   name: text('Name of the cluster.'),
@@ -217,41 +222,57 @@ const clusterFields = {
   conditions: optional(array('Absent when there are none.', ConditionView)),
 }
 
-const NodeView = object('One node.', {
-  name: text('Node name, or the machine name if it has no Node.'),
-  group: text('Name of its group.'),
-  type: choice(NODE_TYPES, 'Node type.'),
-  zone: optional(text('Zone of its machine.')),
-  machine: optional(
-    text(
-      'Machine state, such as `Running` or `Stopped`; absent if the provider is unreachable or has no such machine.',
+const NodeView = object(
+  'One node.',
+  {
+    name: text('Node name, or the machine name if it has no Node.'),
+    group: text('Name of its group.'),
+    type: choice(NODE_TYPES, 'Node type.'),
+    zone: optional(text('Zone of its machine.')),
+    machine: optional(
+      text(
+        'Machine state, such as `Running` or `Stopped`; absent if the provider is unreachable or has no such machine.',
+      ),
     ),
-  ),
-  ready: optional(flag('Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.')),
-  cordon: optional(
-    choice(['none', 'ours', 'foreign'], 'Who cordoned it: `ours` for an operation, `foreign` for anyone else.'),
-  ),
-  marked: optional(flag('Whether an operation has marked it.')),
-  outOfDate: array('Why a rollout would restart it; empty if it is up to date.', text('One difference.')),
-  restartRequired: optional(text('How it requests a restart; absent if it does not.')),
-  step: optional(choice(NODE_STEPS, 'Its step in the current operation.')),
-  since: optional(text('When it entered that step (RFC 3339).')),
-  waitingFor: optional(text('What that step waits for, or why it failed.')),
-})
+    ready: optional(flag('Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.')),
+    cordon: optional(
+      choice(['none', 'ours', 'foreign'], 'Who cordoned it: `ours` for an operation, `foreign` for anyone else.'),
+    ),
+    marked: optional(flag('Whether an operation has marked it.')),
+    outOfDate: array('Why a rollout would restart it; empty if it is up to date.', text('One difference.')),
+    restartRequired: optional(text('How it requests a restart; absent if it does not.')),
+    step: optional(choice(NODE_STEPS, 'Its step in the current operation.')),
+    since: optional(text('When it entered that step (RFC 3339).')),
+    waitingFor: optional(text('What that step waits for, or why it failed.')),
+  },
+  { title: 'Node' },
+)
 
-export const ClusterView = object('One cluster.', clusterFields)
+export const ClusterView = object('One cluster.', clusterFields, { title: 'Cluster' })
 export type ClusterView = Static<typeof ClusterView>
 
-export const RegisteredCluster = object('One cluster, after its kubeconfig was tried.', {
-  ...clusterFields,
-  warning: optional(text('Why Kobe cannot read the cluster yet.')),
-})
+export const RegisteredCluster = object(
+  'One cluster, after its kubeconfig was tried.',
+  {
+    ...clusterFields,
+    warning: optional(text('Why Kobe cannot read the cluster yet.')),
+  },
+  { title: 'RegisteredCluster' },
+)
 
-export const ClusterDetail = object('One cluster with its nodes.', {
-  ...clusterFields,
-  nodes: array('In the order of the groups, then by name.', NodeView),
-})
+export const ClusterDetail = object(
+  'One cluster with its nodes.',
+  {
+    ...clusterFields,
+    nodes: array('In the order of the groups, then by name.', NodeView),
+  },
+  { title: 'ClusterDetail' },
+)
 export type ClusterDetail = Static<typeof ClusterDetail>
 
-export const ClusterList = object('The clusters you may see.', { clusters: array('By name.', ClusterView) })
+export const ClusterList = object(
+  'The clusters you may see.',
+  { clusters: array('By name.', ClusterView) },
+  { title: 'ClusterList' },
+)
 export type ClusterList = Static<typeof ClusterList>

@@ -6,6 +6,7 @@ import type { StructuralSchema } from '../../api/structural.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { DECISIONS } from '../../core/access/registration.ts'
 import { COMMANDS } from '../cloudstack/commands.ts'
+import { withInlineSchemas } from '../server/named-schemas.ts'
 import { CREATE_CLUSTER_FIELDS } from './cluster-schema.ts'
 import { clusterView } from './cluster-view.ts'
 
@@ -37,8 +38,8 @@ describe('a field that refers to a Secret, an address or a program', () => {
   })
 
   test('exists in no other request, because only registrations and new kubeconfigs are checked', () => {
-    const paths: Record<string, Record<string, Operation>> = JSON.parse(
-      readFileSync('deploy/openapi.json', 'utf8'),
+    const paths: Record<string, Record<string, Operation>> = withInlineSchemas(
+      JSON.parse(readFileSync('deploy/openapi.json', 'utf8')),
     ).paths
     const operations = Object.values(paths).flatMap((methods) => Object.values(methods))
     const inBodies = operations

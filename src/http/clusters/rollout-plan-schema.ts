@@ -58,67 +58,73 @@ const PlannedNodeView = object('One node.', {
   ),
 })
 
-export const RolloutPlanView = object('A read-only preview of a rollout.', {
-  cluster: text('Name of the cluster.'),
-  digest: optional(
-    text('Stands for the nodes, their changes and the stored groups. Pass it as `planDigest` to start only this plan.'),
-  ),
-  state: choice(CLUSTER_STATES, 'State of the cluster.'),
-  refused: optional(
-    object('Why a rollout cannot start now; absent if it can.', {
-      reason: text('Stable code.'),
-      message: text('A sentence.'),
-    }),
-  ),
-  groups: array(
-    'Every group.',
-    object('One group.', {
-      name: text('Name of the group.'),
-      type: choice(NODE_TYPES, "Role of the group's nodes."),
-      nodes: count('Its nodes.'),
-      outOfDate: count('Outdated nodes.'),
-      skipped: optional(text('Why the group is skipped although it is outdated.')),
-    }),
-  ),
-  batches: array(
-    'In rollout order.',
-    object('One batch.', {
-      group: text('Group of the nodes.'),
-      nodes: array('Nodes that are down together.', PlannedNodeView),
-      waitsFor: array('What the rollout would wait for before this batch.', text('A sentence.')),
-      estimateMs: count('Estimated duration of the batch, in milliseconds.'),
-    }),
-  ),
-  gaps: optional(
-    array(
-      'Every workload or Service that is expected to have a gap. The notes name only the first ones.',
-      object('One gap.', {
-        workload: text('`Kind namespace/name`.'),
-        loses: choice(['EveryPod', 'Majority'] as const, 'What it will be without.'),
-        cause: text('Why.'),
-        fix: text('The change that would avoid it.'),
+export const RolloutPlanView = object(
+  'A read-only preview of a rollout.',
+  {
+    cluster: text('Name of the cluster.'),
+    digest: optional(
+      text(
+        'Stands for the nodes, their changes and the stored groups. Pass it as `planDigest` to start only this plan.',
+      ),
+    ),
+    state: choice(CLUSTER_STATES, 'State of the cluster.'),
+    refused: optional(
+      object('Why a rollout cannot start now; absent if it can.', {
+        reason: text('Stable code.'),
+        message: text('A sentence.'),
       }),
     ),
-  ),
-  leftOut: array(
-    'Outdated or stopped nodes that would be skipped.',
-    object('One node.', {
-      node: text('Name of the node.'),
-      group: optional(text('Name of its group.')),
-      reason: text('Stable code.'),
-      message: text('A sentence.'),
-    }),
-  ),
-  forcesDrainAfter: optional(
-    text('Set if drains are forced: after this duration, pods are deleted regardless of disruption budgets.'),
-  ),
-  totalNodes: count('Nodes in all batches.'),
-  estimateMs: count('Estimated total duration, in milliseconds.'),
-  estimateBasis: text('The basis of the estimate.'),
-  settingsChanges: optional(
-    array('How the request changes the stored settings, even if no node has to change.', text('One change.')),
-  ),
-  estimateUnknown: optional(flag('True if the duration is unknown. Each `estimateMs` is then only a timeout.')),
-  notes: array('Additional notes.', NoteView),
-})
+    groups: array(
+      'Every group.',
+      object('One group.', {
+        name: text('Name of the group.'),
+        type: choice(NODE_TYPES, "Role of the group's nodes."),
+        nodes: count('Its nodes.'),
+        outOfDate: count('Outdated nodes.'),
+        skipped: optional(text('Why the group is skipped although it is outdated.')),
+      }),
+    ),
+    batches: array(
+      'In rollout order.',
+      object('One batch.', {
+        group: text('Group of the nodes.'),
+        nodes: array('Nodes that are down together.', PlannedNodeView),
+        waitsFor: array('What the rollout would wait for before this batch.', text('A sentence.')),
+        estimateMs: count('Estimated duration of the batch, in milliseconds.'),
+      }),
+    ),
+    gaps: optional(
+      array(
+        'Every workload or Service that is expected to have a gap. The notes name only the first ones.',
+        object('One gap.', {
+          workload: text('`Kind namespace/name`.'),
+          loses: choice(['EveryPod', 'Majority'] as const, 'What it will be without.'),
+          cause: text('Why.'),
+          fix: text('The change that would avoid it.'),
+        }),
+      ),
+    ),
+    leftOut: array(
+      'Outdated or stopped nodes that would be skipped.',
+      object('One node.', {
+        node: text('Name of the node.'),
+        group: optional(text('Name of its group.')),
+        reason: text('Stable code.'),
+        message: text('A sentence.'),
+      }),
+    ),
+    forcesDrainAfter: optional(
+      text('Set if drains are forced: after this duration, pods are deleted regardless of disruption budgets.'),
+    ),
+    totalNodes: count('Nodes in all batches.'),
+    estimateMs: count('Estimated total duration, in milliseconds.'),
+    estimateBasis: text('The basis of the estimate.'),
+    settingsChanges: optional(
+      array('How the request changes the stored settings, even if no node has to change.', text('One change.')),
+    ),
+    estimateUnknown: optional(flag('True if the duration is unknown. Each `estimateMs` is then only a timeout.')),
+    notes: array('Additional notes.', NoteView),
+  },
+  { title: 'RolloutPlan' },
+)
 export type RolloutPlanView = Static<typeof RolloutPlanView>

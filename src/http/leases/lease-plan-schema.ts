@@ -25,11 +25,15 @@ const LeaseActionView = object('One step.', {
   message: text('A sentence.'),
 })
 
-const MomentView = object('A deadline that applies unless something else happens first.', {
-  kind: choice(LEASE_MOMENTS, 'What happens then.'),
-  at: text('When (RFC 3339).'),
-  message: text('A sentence.'),
-})
+const MomentView = object(
+  'A deadline that applies unless something else happens first.',
+  {
+    kind: choice(LEASE_MOMENTS, 'What happens then.'),
+    at: text('When (RFC 3339).'),
+    message: text('A sentence.'),
+  },
+  { title: 'LeaseDeadline' },
+)
 
 const planned = {
   at: text('When the plan was computed (RFC 3339).'),
@@ -37,16 +41,20 @@ const planned = {
   notes: array("The planner's current notes on the lease.", NoteView),
 }
 
-export const LeasePlan = object("A read-only preview of the lease's next reconcile.", {
-  id: text('Id of the lease.'),
-  phase: LeaseDetail.properties.phase,
-  next_phase: LeaseDetail.properties.phase,
-  actions: array('Actions of the next reconcile, in order.', LeaseActionView),
-  next_look_seconds: optional(
-    count('Seconds until the next scheduled reconcile; absent if only an event triggers one.'),
-  ),
-  ...planned,
-})
+export const LeasePlan = object(
+  "A read-only preview of the lease's next reconcile.",
+  {
+    id: text('Id of the lease.'),
+    phase: LeaseDetail.properties.phase,
+    next_phase: LeaseDetail.properties.phase,
+    actions: array('Actions of the next reconcile, in order.', LeaseActionView),
+    next_look_seconds: optional(
+      count('Seconds until the next scheduled reconcile; absent if only an event triggers one.'),
+    ),
+    ...planned,
+  },
+  { title: 'LeasePlan' },
+)
 export type LeasePlan = Static<typeof LeasePlan>
 
 const { kubeconfig: _kubeconfig, teardown_receipt: _receipt, ...explained } = LeaseDetail.properties
@@ -62,5 +70,6 @@ export const LeaseExplanation = object(
     }),
     ...planned,
   },
+  { title: 'LeaseExplanation' },
 )
 export type LeaseExplanation = Static<typeof LeaseExplanation>

@@ -45,31 +45,35 @@ const TurnView = object('One time that a node was in progress.', {
 })
 type TurnView = Static<typeof TurnView>
 
-export const OperationReport = object('What an operation did, and when.', {
-  operation: OperationView,
-  request: text('What was asked for.'),
-  changes: array('How the nodes differed from what was wanted; at most 20.', text('A group and one difference.')),
-  from: text('When the timeline begins (RFC 3339).'),
-  durationMs: SPAN.durationMs,
-  nodes: array('By their start. A node that was tried again is listed again.', TurnView),
-  holds: array(
-    'When the operation took no further node down.',
-    object('One hold.', { kind: HoldSchema.properties.kind, cause: text('What it waited for.'), ...SPAN }),
-  ),
-  checks: optional(
-    array(
-      'The first verdict of each health check, and each change of it; at most the last 300.',
-      object('One verdict.', {
-        name: text('Name of the check.'),
-        node: optional(text('The node, if the check judges each node on its own.')),
-        startMs: SPAN.startMs,
-        passed: flag('Whether the check passed from then on.'),
-        message: optional(text('Why it failed.')),
-      }),
+export const OperationReport = object(
+  'What an operation did, and when.',
+  {
+    operation: OperationView,
+    request: text('What was asked for.'),
+    changes: array('How the nodes differed from what was wanted; at most 20.', text('A group and one difference.')),
+    from: text('When the timeline begins (RFC 3339).'),
+    durationMs: SPAN.durationMs,
+    nodes: array('By their start. A node that was tried again is listed again.', TurnView),
+    holds: array(
+      'When the operation took no further node down.',
+      object('One hold.', { kind: HoldSchema.properties.kind, cause: text('What it waited for.'), ...SPAN }),
     ),
-  ),
-  omissions: array('What the report lacks.', text('A sentence.')),
-})
+    checks: optional(
+      array(
+        'The first verdict of each health check, and each change of it; at most the last 300.',
+        object('One verdict.', {
+          name: text('Name of the check.'),
+          node: optional(text('The node, if the check judges each node on its own.')),
+          startMs: SPAN.startMs,
+          passed: flag('Whether the check passed from then on.'),
+          message: optional(text('Why it failed.')),
+        }),
+      ),
+    ),
+    omissions: array('What the report lacks.', text('A sentence.')),
+  },
+  { title: 'OperationReport' },
+)
 export type OperationReport = Static<typeof OperationReport>
 
 /** Builds an operation's report from its recorded timeline, or from its status if it has none. `now` is in epoch milliseconds. */

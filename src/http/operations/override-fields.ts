@@ -16,7 +16,7 @@ export const OverridesBody = object(
     discardVolumes: names(discardVolumes),
     skipHealthChecks: names(skipHealthChecks),
   },
-  { additionalProperties: false },
+  { title: 'Overrides', additionalProperties: false },
 )
 
 export const GroupsBody = array(

@@ -113,6 +113,7 @@ export const Overview = object(
     nodes: optional(array('The nodes of `cluster`.', NodeItem)),
     events: optional(array(`The newest ${MAX_EVENTS} Events about the objects above.`, EventItem)),
   },
+  { title: 'Overview' },
 )
 export type Overview = Static<typeof Overview>
 export type Collection = keyof Overview

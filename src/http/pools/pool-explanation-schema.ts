@@ -28,27 +28,31 @@ const MemberExplanationView = object('One member.', {
   changes: array('Changes to cluster, backend and resources since its creation.', ChangeView),
 })
 
-export const PoolExplanation = object("The inputs of a pool's spec hash, and which members are outdated and why.", {
-  name: text('Name of the pool.'),
-  specHash: optional(text('Spec hash of the current template; absent until the pool is first observed.')),
-  sources: optional(
-    object('The sources of the spec hash.', {
-      version: Type.Integer({ description: 'Version of the digest algorithm.', minimum: 1 }),
-      spec: text("Digest of the pool's cluster template."),
-      operator: text('Digest of the operator settings that affect members.'),
-      bootstraps: text('Digest of the content of the BootstrapConfigs.'),
-      workload: text('Digest of what the backend would create now.'),
-    }),
-  ),
-  notice: optional(NoticeView),
-  schedule: optional(ScheduleView),
-  stalled: optional(
-    object('Why the pool cannot progress by itself; absent while it can.', {
-      reason: text('Stable code.'),
-      message: text('A sentence.'),
-    }),
-  ),
-  members: array('By number.', MemberExplanationView),
-  notes: array("The planner's current notes on the pool.", NoteView),
-})
+export const PoolExplanation = object(
+  "The inputs of a pool's spec hash, and which members are outdated and why.",
+  {
+    name: text('Name of the pool.'),
+    specHash: optional(text('Spec hash of the current template; absent until the pool is first observed.')),
+    sources: optional(
+      object('The sources of the spec hash.', {
+        version: Type.Integer({ description: 'Version of the digest algorithm.', minimum: 1 }),
+        spec: text("Digest of the pool's cluster template."),
+        operator: text('Digest of the operator settings that affect members.'),
+        bootstraps: text('Digest of the content of the BootstrapConfigs.'),
+        workload: text('Digest of what the backend would create now.'),
+      }),
+    ),
+    notice: optional(NoticeView),
+    schedule: optional(ScheduleView),
+    stalled: optional(
+      object('Why the pool cannot progress by itself; absent while it can.', {
+        reason: text('Stable code.'),
+        message: text('A sentence.'),
+      }),
+    ),
+    members: array('By number.', MemberExplanationView),
+    notes: array("The planner's current notes on the pool.", NoteView),
+  },
+  { title: 'PoolExplanation' },
+)
 export type PoolExplanation = Static<typeof PoolExplanation>

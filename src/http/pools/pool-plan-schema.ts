@@ -22,12 +22,18 @@ const UpgradeView = object('The change of the template that is being rolled out;
   startedAt: optional(text('When it started (RFC 3339); absent before its first reconcile.')),
 })
 
-export const PoolPlan = object("A read-only preview of the pool's next reconcile.", {
-  name: text('Name of the pool.'),
-  at: text('When the plan was computed (RFC 3339).'),
-  actions: array('Actions of the next reconcile, in order.', ActionView),
-  notes: array('Reasons for the steps taken and skipped.', NoteView),
-  nextLookSeconds: optional(count('Seconds until the next scheduled reconcile; absent if only an event triggers one.')),
-  upgrade: optional(UpgradeView),
-})
+export const PoolPlan = object(
+  "A read-only preview of the pool's next reconcile.",
+  {
+    name: text('Name of the pool.'),
+    at: text('When the plan was computed (RFC 3339).'),
+    actions: array('Actions of the next reconcile, in order.', ActionView),
+    notes: array('Reasons for the steps taken and skipped.', NoteView),
+    nextLookSeconds: optional(
+      count('Seconds until the next scheduled reconcile; absent if only an event triggers one.'),
+    ),
+    upgrade: optional(UpgradeView),
+  },
+  { title: 'PoolPlan' },
+)
 export type PoolPlan = Static<typeof PoolPlan>

@@ -47,25 +47,32 @@ const IntervalView = object('One part of the period.', {
   timedOut: SERVICE.timedOut,
 })
 
-export const PoolUsage = object('How well a pool has served its leases, for at most a day.', {
-  from: text('Start of the period (RFC 3339).'),
-  to: text('End of the period (RFC 3339).'),
-  leases: count('Leases that were requested in it.'),
-  ...SERVICE,
-  cancelled: count('Leases that ended in the queue without a timeout.'),
-  queued: count('Leases that still wait.'),
-  peakLeased: IntervalView.properties.leased,
-  peakWanted: IntervalView.properties.wanted,
-  limit: count('The most members that the pool may have now.'),
-  startSeconds: optional(count('The median time that a member took to become Ready.')),
-  causes: array('Why leases waited, the worst first.', CauseView),
-  suggestions: array('The cheapest first. Empty if the pool is sized well, or if too little is known.', SuggestionView),
-  intervals: array('The period in at most 96 parts.', IntervalView),
-  lastChange: optional(
-    object('The latest revision, unless it is the first.', {
-      at: text('When it was made (RFC 3339).'),
-      fields: array('The first ten fields.', text('Its path.')),
-    }),
-  ),
-})
+export const PoolUsage = object(
+  'How well a pool has served its leases, for at most a day.',
+  {
+    from: text('Start of the period (RFC 3339).'),
+    to: text('End of the period (RFC 3339).'),
+    leases: count('Leases that were requested in it.'),
+    ...SERVICE,
+    cancelled: count('Leases that ended in the queue without a timeout.'),
+    queued: count('Leases that still wait.'),
+    peakLeased: IntervalView.properties.leased,
+    peakWanted: IntervalView.properties.wanted,
+    limit: count('The most members that the pool may have now.'),
+    startSeconds: optional(count('The median time that a member took to become Ready.')),
+    causes: array('Why leases waited, the worst first.', CauseView),
+    suggestions: array(
+      'The cheapest first. Empty if the pool is sized well, or if too little is known.',
+      SuggestionView,
+    ),
+    intervals: array('The period in at most 96 parts.', IntervalView),
+    lastChange: optional(
+      object('The latest revision, unless it is the first.', {
+        at: text('When it was made (RFC 3339).'),
+        fields: array('The first ten fields.', text('Its path.')),
+      }),
+    ),
+  },
+  { title: 'PoolUsage' },
+)
 export type PoolUsage = Static<typeof PoolUsage>

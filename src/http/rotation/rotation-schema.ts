@@ -35,7 +35,7 @@ export const RotateBody = object(
     planDigest: CreateOperationBody.properties.planDigest,
     idempotencyKey: CreateOperationBody.properties.idempotencyKey,
   },
-  { additionalProperties: false },
+  { title: 'RotationRequest', additionalProperties: false },
 )
 export type RotateBody = Static<typeof RotateBody>
 

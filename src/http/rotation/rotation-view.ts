@@ -13,27 +13,35 @@ import { describeOpening } from '../../core/nodes/schedule/windows.ts'
 import { freezeReason, rotationState } from '../../core/nodes/state/freeze.ts'
 import { array } from '../server/schema.ts'
 
-const PolicyView = object('Present in automatic mode, with `policy.restarts` and in a fleet.', {
-  mode: choice(POLICY_MODES, 'Whether drift starts operations.'),
-  automaticRestarts: optional(flag('Set if nodes that request a restart get one, whatever the mode.')),
-  fleet: optional(text('Value of the label `kobe.kunobi.ninja/fleet`.')),
-  wave: Type.Integer({ description: 'Its wave in the fleet.' }),
-  reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
-  message: optional(text('What is outdated, and what the next operation waits for.')),
-  settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
-  fleetState: optional(choice(FLEET_STATES, 'In a fleet: every state but `Healthy` counts against its limit.')),
-  restarting: optional(flag('In a fleet: whether a restart is due or running.')),
-  blocked: optional(text('If due work is blocked: since when, and by what.')),
-  nextWindow: optional(text('When the next maintenance window opens (RFC 3339); absent while one is open.')),
-  nextWindowText: optional(text('The same for display, also in the time zone of the window.')),
-})
+const PolicyView = object(
+  'Present in automatic mode, with `policy.restarts` and in a fleet.',
+  {
+    mode: choice(POLICY_MODES, 'Whether drift starts operations.'),
+    automaticRestarts: optional(flag('Set if nodes that request a restart get one, whatever the mode.')),
+    fleet: optional(text('Value of the label `kobe.kunobi.ninja/fleet`.')),
+    wave: Type.Integer({ description: 'Its wave in the fleet.' }),
+    reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
+    message: optional(text('What is outdated, and what the next operation waits for.')),
+    settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
+    fleetState: optional(choice(FLEET_STATES, 'In a fleet: every state but `Healthy` counts against its limit.')),
+    restarting: optional(flag('In a fleet: whether a restart is due or running.')),
+    blocked: optional(text('If due work is blocked: since when, and by what.')),
+    nextWindow: optional(text('When the next maintenance window opens (RFC 3339); absent while one is open.')),
+    nextWindowText: optional(text('The same for display, also in the time zone of the window.')),
+  },
+  { title: 'ClusterPolicy' },
+)
 
-export const FreezeView = object('A freeze object.', {
-  name: text('Name of the ConfigMap.'),
-  reason: text('Reason for the freeze.'),
-  requestedBy: optional(text('Who requested it, if the object says so.')),
-  since: optional(text('When it was created (RFC 3339).')),
-})
+export const FreezeView = object(
+  'A freeze object.',
+  {
+    name: text('Name of the ConfigMap.'),
+    reason: text('Reason for the freeze.'),
+    requestedBy: optional(text('Who requested it, if the object says so.')),
+    since: optional(text('When it was created (RFC 3339).')),
+  },
+  { title: 'Freeze' },
+)
 
 export const RotationFields = Type.Object({
   frozen: optional(text('If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.')),

@@ -5,13 +5,17 @@ import { choice, object, optional, text } from '../../api/field.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../../core/plan.ts'
 
-export const NoteView = object('One decision, or one decision not to act, and why.', {
-  reason: text('Stable code.'),
-  message: text('Human-readable explanation.'),
-  level: choice(['Info', 'Warning', 'Debug'], '`Warning` needs attention; `Debug` is detail.'),
-  about: optional(text('The affected member; absent for the pool itself.')),
-  at: optional(text('When an earlier note was first made (RFC 3339).')),
-})
+export const NoteView = object(
+  'One decision, or one decision not to act, and why.',
+  {
+    reason: text('Stable code.'),
+    message: text('Human-readable explanation.'),
+    level: choice(['Info', 'Warning', 'Debug'], '`Warning` needs attention; `Debug` is detail.'),
+    about: optional(text('The affected member; absent for the pool itself.')),
+    at: optional(text('When an earlier note was first made (RFC 3339).')),
+  },
+  { title: 'Note' },
+)
 export type NoteView = Static<typeof NoteView>
 
 export const noteView = ({ reason, message, level, about }: Note): NoteView =>

@@ -4,6 +4,7 @@ import { createHttpWorld } from '../../../test/support/harness/http-world.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import { describeApi } from '../describe-api.ts'
 import { API_ERRORS } from '../errors.ts'
+import { withNamedSchemas } from './named-schemas.ts'
 
 const FILE = new URL('../../../deploy/openapi.json', import.meta.url)
 const METHODS = ['get', 'post', 'put', 'patch', 'delete']
@@ -12,7 +13,7 @@ interface Operation {
   operationId?: string
   summary?: string
   security?: object[]
-  responses: Record<string, { description: string }>
+  responses: Record<string, { description: string; content?: Record<string, { schema: object }> }>
 }
 
 let document: { paths: Record<string, Record<string, Operation>> }
@@ -78,6 +79,21 @@ describe('the OpenAPI document', () => {
     const text = JSON.stringify(document.paths)
     const unnamed = Object.keys(API_ERRORS).filter((reason) => !text.includes(`\`${reason}\``))
     expect(unnamed).toEqual(['bad_request', 'route_not_found', 'headers_too_large'])
+  })
+
+  it.each([
+    ['/v1/leases/{id}', 'Lease'],
+    ['/v1/pools/{name}', 'Pool'],
+    ['/v1/operations/{name}', 'Operation'],
+  ])('names the answer of %s %s, which generated clients use as its type', (path, name) => {
+    const { schema } = document.paths[path]!['get']!.responses['200']!.content!['application/json']!
+    expect(schema).toEqual({ $ref: `#/components/schemas/${name}` })
+    expect(document).toHaveProperty(['components', 'schemas', name, 'properties'])
+  })
+
+  it('is not made if two different schemas have one name', () => {
+    const paths = { a: { title: 'Lease', type: 'object' }, b: { title: 'Lease', type: 'string' } }
+    expect(() => withNamedSchemas({ paths })).toThrow('two different schemas have the title Lease')
   })
 
   it('is the committed file', () => {

@@ -4,6 +4,7 @@ import swagger from '@fastify/swagger'
 import type { FastifyInstance, FastifySchema } from 'fastify'
 import { choice, object, optional, text } from '../../api/field.ts'
 import { API_ERRORS, type ApiErrorReason } from '../errors.ts'
+import { withNamedSchemas } from './named-schemas.ts'
 
 const ErrorView = object(
   'An error.',
@@ -46,6 +47,8 @@ export function installOpenApi(app: FastifyInstance, version: string): void {
         },
       },
     },
+    transformObject: (document) =>
+      'openapiObject' in document ? withNamedSchemas(document.openapiObject) : document.swaggerObject,
     refResolver: { buildLocalReference: (json, _base, _fragment, index) => String(json.$id ?? `schema${index}`) },
   })
   app.register((scope, _options, done) => {

@@ -27,5 +27,5 @@ export const ConditionView = object(
     message: text('A sentence.'),
     lastTransitionTime: text('When the status last changed.'),
   },
-  { additionalProperties: true },
+  { title: 'Condition', additionalProperties: true },
 )

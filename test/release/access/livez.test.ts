@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { withInlineSchemas } from '../../../src/http/server/named-schemas.ts'
 import { cloudStackSignature } from '../../../src/net/cloudstack-signature.ts'
 import { CONFIG_MAPS, configMap, fields, times } from '../../storm/heavy-objects.ts'
 import { mainThreadOf } from '../../storm/server.ts'
@@ -122,7 +123,7 @@ describe.runIf(needs('kubectl'))('the largest requests', { timeout: 600_000 }, (
   }
 
   test('to each route of the OpenAPI document that takes a body', async () => {
-    const { paths } = JSON.parse((await server.send('GET', '/openapi.json')).text) as { paths: Paths }
+    const { paths } = withInlineSchemas<{ paths: Paths }>(JSON.parse((await server.send('GET', '/openapi.json')).text))
     const routes = Object.entries(paths).flatMap(([path, methods]) =>
       Object.entries(methods).flatMap(([method, { requestBody }]) => {
         const schema = requestBody?.content['application/json']?.schema

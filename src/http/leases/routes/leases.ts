@@ -33,11 +33,15 @@ const ListQuery = Type.Object({
     ),
   ),
 })
-const ListedLease = object('One lease in a list.', {
-  ...LeaseSummary.properties,
-  requester: optional(text('Identity of the requester.')),
-  policy: optional(text('The AccessPolicy of the requester.')),
-})
+const ListedLease = object(
+  'One lease in a list.',
+  {
+    ...LeaseSummary.properties,
+    requester: optional(text('Identity of the requester.')),
+    policy: optional(text('The AccessPolicy of the requester.')),
+  },
+  { title: 'ListedLease' },
+)
 
 const collectionRoute = routeSchemas({ tags: ['leases'] })
 
