@@ -1,8 +1,12 @@
-/** The commit at which each file of the release tier, the full run and each of its shards last passed. */
+/**
+ * A cache for `--resume`: a hash of the inputs with which each file of the release tier, the full run and each of its shards last
+ * passed. The hash covers contents and no commit, so a pass survives a rebase or a squash.
+ */
+import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { plural } from '../../src/base/plural.ts'
-import { changesSince, git } from './git.ts'
+import { changesSince, trackedFiles } from './git.ts'
 import { callsFor, filesOfPart, partsFor, RELEASE_PARTS } from './release-parts.ts'
 import { ROOT } from './tiers.ts'
 import { RECORD } from './times.ts'
@@ -28,15 +32,30 @@ function isPathOf(part: string, path: string): boolean {
   return verdicts.get(key) === true
 }
 
-function changesFor(name: string, commit: string): string[] | undefined {
-  const changed = changesSince(commit)
+/** Returns a test for the paths that a pass depends on. */
+function inputsOf(name: string): (path: string) => boolean {
   // The recorded times decide which files a shard has.
   if (!isReleaseFile(name))
-    return changed?.filter((path) => (join(ROOT, path) === RECORD ? name !== FULL_RUN : join(ROOT, path) !== PASSES))
+    return (path) => (join(ROOT, path) === RECORD ? name !== FULL_RUN : join(ROOT, path) !== PASSES)
   const parts = partsFor([name])
   // A fix to one test file leaves the passes of the other files valid.
-  return changed?.filter((path) => (isReleaseFile(path) ? path === name : parts.some((part) => isPathOf(part, path))))
+  return (path) => (isReleaseFile(path) ? path === name : parts.some((part) => isPathOf(part, path)))
 }
+
+function hashAt(name: string, commit: string): string | undefined {
+  const isInput = inputsOf(name)
+  const inputs = trackedFiles(commit)?.filter(({ path }) => isInput(path))
+  return (
+    inputs &&
+    `sha256:${createHash('sha256')
+      .update(inputs.map(({ entry }) => entry).join('\n'))
+      .digest('hex')}`
+  )
+}
+
+/** Returns the hash of a pass's inputs, or undefined if some are not committed or Git cannot tell. */
+const currentHash = (name: string): string | undefined =>
+  changesSince('HEAD')?.some(inputsOf(name)) === false ? hashAt(name, 'HEAD') : undefined
 
 /** Returns the names of all shards of the run that a shard belongs to. Other names have none. */
 function shardsBeside(name: string): string[] {
@@ -44,17 +63,15 @@ function shardsBeside(name: string): string[] {
   return Array.from({ length: count }, (_, index) => fullRunName(`${index + 1}/${count}`))
 }
 
-/** A pass is current if none of the paths that it depends on has changed since. */
+/** A pass is current if its inputs are committed and have the recorded hash. */
 export function standingOf(name: string): { readonly isCurrent: boolean; readonly text: string } {
-  const commit = readPasses()[name]
-  if (commit === undefined) return { isCurrent: false, text: 'has no recorded pass' }
-  const changed = changesFor(name, commit)
-  const passed = `last passed at ${commit.slice(0, 8)}`
-  if (changed === undefined) return { isCurrent: false, text: `${passed}, which this clone does not have` }
-  if (changed.length === 0) return { isCurrent: true, text: `${passed}, and is unchanged` }
+  const recorded = readPasses()[name]
+  if (recorded === undefined) return { isCurrent: false, text: 'has no recorded pass' }
+  const current = currentHash(name)
+  if (current === recorded) return { isCurrent: true, text: 'has passed, and is unchanged' }
   return {
     isCurrent: false,
-    text: `${passed}, before changes to ${plural(changed.length, 'file')}, such as ${changed[0]}`,
+    text: current === undefined ? 'has inputs that are not committed' : 'last passed with other inputs',
   }
 }
 
@@ -74,18 +91,21 @@ export const releaseStandings = (): string =>
 
 /** Forgets a pass that this run could disprove, and returns the function that records the new one. */
 export function beginPass(name: string): () => void {
-  const record = (key: string, commit: string | undefined): void => {
-    const entries = Object.entries({ ...readPasses(), [key]: commit }).toSorted(([a], [b]) => (a < b ? -1 : 1))
+  const record = (key: string, hash: string | undefined): void => {
+    const entries = Object.entries({ ...readPasses(), [key]: hash }).toSorted(([a], [b]) => (a < b ? -1 : 1))
     writeFileSync(PASSES, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
   }
-  const [head = 'HEAD'] = git(['rev-parse', 'HEAD']) ?? []
-  const isCommitted = (): boolean => changesFor(name, head)?.length === 0
-  const wasCommitted = isCommitted()
+  const hashAtStart = currentHash(name)
   const shards = shardsBeside(name)
   for (const key of shards.length > 0 ? [name, FULL_RUN] : [name]) if (standingOf(key).isCurrent) record(key, undefined)
   return () => {
-    if (wasCommitted && isCommitted()) record(name, head)
-    else console.log(`The pass of ${name} is not recorded, because its paths have uncommitted changes.`)
-    if (shards.length > 0 && shards.every((shard) => standingOf(shard).isCurrent)) record(FULL_RUN, head)
+    const hash = currentHash(name)
+    if (hash !== undefined && hash === hashAtStart) record(name, hash)
+    else {
+      const cause = hash === undefined ? 'have uncommitted changes' : 'changed during the run'
+      console.log(`The pass of ${name} is not recorded, because its paths ${cause}.`)
+    }
+    if (shards.length > 0 && shards.every((shard) => standingOf(shard).isCurrent))
+      record(FULL_RUN, currentHash(FULL_RUN))
   }
 }

@@ -178,7 +178,7 @@ test('--failed runs the files of an interrupted run', async () => {
 })
 
 test('the release tier resumes with the files that failed or whose paths changed', async () => {
-  const { dir, command, runs, head, write, commit } = await createRepository({
+  const { dir, command, runs, write, commit } = await createRepository({
     'release/k3s/a': PASSES,
     'release/capi/a': WRONG,
     'release/capi/b': PASSES,
@@ -193,9 +193,25 @@ test('the release tier resumes with the files that failed or whose paths changed
   write('src/backends/k3s/new.ts', '')
   await commit()
   const oneTitle = await command('release', 'k3s', '-t', 't')
-  expect(oneTitle.log).toContain(`k3s/a.test.ts last passed at ${head}, before changes to 1 file`)
+  expect(oneTitle.log).toContain('k3s/a.test.ts last passed with other inputs')
   expect((await command('release', '--resume')).log).toContain('k3s         has passed, and is unchanged')
   expect(runs()).toEqual([3, 2, 1])
+})
+
+test('a recorded pass survives a new history, and counts only while its inputs have the same content', async () => {
+  const { dir, command, runs, write, commit } = await createRepository({ 'release/k3s/a': PASSES })
+  await command('release')
+  rmSync(join(dir, '.git'), { recursive: true })
+  write('unrelated.txt', '')
+  await commit()
+  await command('release', '--resume')
+  expect(runs()).toEqual([1])
+  write('src/backends/k3s/new.ts', '')
+  expect((await command('release', '--resume')).log).toContain('k3s/a.test.ts has inputs that are not committed')
+  expect(runs()).toEqual([2])
+  rmSync(join(dir, 'src/backends/k3s/new.ts'))
+  await command('release', '--resume')
+  expect(runs()).toEqual([2])
 })
 
 test('an unhandled error records no file of its release part', async () => {
@@ -206,14 +222,14 @@ test('an unhandled error records no file of its release part', async () => {
 })
 
 test('the gate counts what it leaves out, and a full run is recorded once all of its shards have passed', async () => {
-  const { ci, runs, head, write } = await createRepository({ 'e2e/a': PASSES, 'e2e/b': WRONG }, ['e2e/a'])
+  const { ci, runs, write } = await createRepository({ 'e2e/a': PASSES, 'e2e/b': WRONG }, ['e2e/a'])
   expect((await ci()).log).toContain('The gate left 1 file to `.ci/run --all`.\nThe full run has no recorded pass.')
   expect(runs()).toEqual([1, 0])
   const unrecorded = expect.stringContaining('has no recorded pass')
   expect(await ci('--all')).toMatchObject({ code: 1, log: unrecorded })
   expect(await ci('--all', '--failed')).toMatchObject({ code: 0, log: unrecorded })
   expect(await ci('--all', '--shard=1/2')).toMatchObject({ code: 0, log: unrecorded })
-  expect((await ci('--all', '--shard=2/2')).log).toContain(`The full run last passed at ${head}, and is unchanged.`)
+  expect((await ci('--all', '--shard=2/2')).log).toContain('The full run has passed, and is unchanged.')
   expect((await ci('--all', '--resume')).code).toBe(0)
   expect(runs()).toEqual([3, 3])
   write('anything.txt', '')
