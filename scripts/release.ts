@@ -19,6 +19,7 @@ import { errorMessage } from '../src/base/error-message.ts'
 import { archiveName, buildArchive, INSTALL_SCRIPT, PLATFORMS, runtimeComponent } from './archive/build-archive.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { BOM_FILE, type Component, renderBom } from './bundle/libraries.ts'
+import { removeScripts } from './bundle/remove-scripts.ts'
 import { PACKAGE_VERSION as version, versionFiles } from './generate/version-files.ts'
 import { buildImage } from './image/build-image.ts'
 import { LOCAL_BASE } from './image/local-base.ts'
@@ -59,7 +60,7 @@ async function requireOneVersion(): Promise<void> {
       throw new Error(`${path} does not have the version of package.json, ${version}. Run \`npm run generate\``)
 }
 
-function build(output: string, base: string | undefined): void {
+async function build(output: string, base: string | undefined): Promise<void> {
   const tools = ensureKubectl(ROOT)
   if (!('helm' in tools && existsSync(tools.helm)))
     throw new Error('the chart needs Helm: put helm and kubectl on the PATH')
@@ -68,6 +69,7 @@ function build(output: string, base: string | undefined): void {
   renameSync(join(output, `kobe-${version}.tgz`), join(output, FILES.chart))
   run(process.execPath, 'scripts/build.ts')
   run('npm', 'pack', '--ignore-scripts', '--loglevel=error', '--pack-destination', output, '.', './dist-client')
+  await removeScripts(join(output, FILES.package))
   for (const platform of PLATFORMS) buildArchive(join(output, FILES.package), version, platform, output)
   copyFileSync(INSTALL_SCRIPT, join(output, FILES.script))
 }
@@ -123,7 +125,7 @@ try {
     mkdirSync(folder, { recursive: true })
     // A run that fails must not leave the checksums of an earlier one.
     for (const name of Object.values(FILES)) rmSync(join(folder, name), { force: true })
-    build(folder, base)
+    await build(folder, base)
     await describeFiles(folder, base, packNodeImage(folder))
     console.log([`Kobe ${version} is in ${output}:`, ...Object.values(FILES)].join('\n  '))
     if (base === undefined) console.log('The image has the base for tests. For one that you distribute, pass --base.')

@@ -91,13 +91,16 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
     await shellOk(project, ROUND_TRIP, on(20, project))
   })
 
-  test('the tarball installs globally', async () => {
+  test('the tarball installs globally, without a warning', async () => {
     const project = emptyProject()
-    await shellOk(source, `npm install --global ./kobe-${KOBE_VERSION}.tgz`, {
+    const printed = await shellOk(source, `npm install --global --loglevel=warn ./kobe-${KOBE_VERSION}.tgz 2>&1`, {
       ...on(24, project),
       ...NPM,
       npm_config_prefix: project.dir,
     })
+    expect(printed).not.toContain('npm warn')
+    // Only a recent npm warns of scripts.
+    expect(JSON.parse(await shellOk(project, 'cat lib/node_modules/kobe/package.json'))).not.toHaveProperty('scripts')
     expect(await shellOk(project, 'kubectl kobe --help', on(24, project))).toContain('Usage: kubectl kobe')
   })
 
