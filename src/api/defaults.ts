@@ -12,13 +12,14 @@ export function applyDefaults(schema: StructuralSchema, value: unknown): unknown
 }
 
 function fillPresent(schema: StructuralSchema, value: object): Record<string, unknown> {
-  const filled: Record<string, unknown> = {}
+  const filled: [string, unknown][] = []
   for (const [key, child] of Object.entries(value)) {
     const childSchema = schemaOf(schema, key)
     if (child === null && childSchema !== undefined) continue
-    filled[key] = applyDefaults(childSchema ?? {}, child)
+    filled.push([key, applyDefaults(childSchema ?? {}, child)])
   }
-  return filled
+  // An assignment to the key `__proto__` would set the prototype, and its fields would then pass as those of the object.
+  return Object.fromEntries(filled)
 }
 
 function addMissing(schema: StructuralSchema, filled: Record<string, unknown>): Record<string, unknown> {

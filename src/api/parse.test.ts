@@ -103,6 +103,13 @@ describe('parseObject', () => {
     expect(parseObject('BootstrapConfig', JSON.parse('{"metadata":{},"spec":{"files":{"__proto__":"x"}}}')).ok).toBe(
       true,
     )
-    expect(({} as Record<string, unknown>)['x']).toBeUndefined()
+    // An assignment to `__proto__` would make the copy inherit the size, and hide the key from the search for unknown fields.
+    const inherited = JSON.parse('{"metadata":{},"spec":{"__proto__":{"size":7}}}')
+    expect(parseObject('ClusterPool', inherited)).toMatchObject({ ok: true, value: { spec: { size: 3 } } })
+    expect(parseObject('ClusterPool', inherited, { unknownFields: 'reject' })).toEqual({
+      ok: false,
+      errors: [{ field: 'spec.__proto__', message: 'is not a known field' }],
+    })
+    expect({}).not.toHaveProperty('size')
   })
 })
