@@ -120,14 +120,14 @@ describe('lease', () => {
   test('--print prints the kubeconfig and writes nothing', async () => {
     const { stdout } = await kobe('lease', 'ci', '--print')
     expect(stdout.trim()).toBe(KUBECONFIG.trim())
-    expect(() => statSync(join(dir, '.kube'))).toThrow()
+    expect(() => statSync(join(dir, '.kube'))).toThrow('ENOENT')
   })
 
   test('release removes the kubeconfig that lease wrote', async () => {
     await kobe('lease', 'ci')
     answers.set(`DELETE /v1/leases/${LEASE.id}`, { status: 204 })
     expect((await kobe('release', LEASE.id)).code).toBe(0)
-    expect(() => statSync(join(dir, '.kube', 'kobe-ci-aabbccdd.yaml'))).toThrow()
+    expect(() => statSync(join(dir, '.kube', 'kobe-ci-aabbccdd.yaml'))).toThrow('ENOENT')
   })
 
   test('a lease that ends while waiting is an error with the server message', async () => {

@@ -51,11 +51,11 @@ describe('a read', () => {
   })
 
   test.each([
-    ['a reset connection', cut],
-    ['a 500', refusal(500, 'internal')],
-  ])('is retried four times within 3 s after %s', async (_title, answer) => {
+    ['a reset connection', cut, { code: 'unreachable' }],
+    ['a 500', refusal(500, 'internal'), { code: 'refused', status: 500 }],
+  ])('is retried four times within 3 s after %s', async (_title, answer, error) => {
     bench.server.answer(answer)
-    await expect(read()).rejects.toThrow()
+    await expect(read()).rejects.toMatchObject(error)
     expect(bench.server.requests).toHaveLength(5)
     expect(clock.now()).toBeLessThan(3_000)
   })
@@ -72,9 +72,12 @@ describe('a read', () => {
   })
 
   test('is not retried after a wrong scheme, or with a patience of 0', async () => {
-    await expect(api(bench.server.url.replace('http:', 'https:')).call('listPools', {})).rejects.toThrow()
+    await expect(api(bench.server.url.replace('http:', 'https:')).call('listPools', {})).rejects.toMatchObject({
+      code: 'unreachable',
+      why: expect.stringContaining('EPROTO'),
+    })
     bench.server.answer(gateway)
-    await expect(read({ patienceMs: 0 })).rejects.toThrow()
+    await expect(read({ patienceMs: 0 })).rejects.toMatchObject({ code: 'refused', status: 502 })
     expect(clock.now()).toBe(0)
   })
 

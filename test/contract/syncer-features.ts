@@ -180,7 +180,7 @@ function metricsTests(world: World): void {
     const { keys, port } = world()
     const tls = { ca: keys['server-ca.crt'], cert: keys['admin.crt'], key: keys['admin.key'] }
     const sent = get({ host: '127.0.0.1', port, path: `${API}/pods`, agent: false, ...tls })
-    await expect(once(sent, 'response')).rejects.toThrow()
+    await expect(once(sent, 'response')).rejects.toMatchObject({ code: 'ECONNRESET' })
   })
 
   test("comes back after the guest's administrator has deleted it", async () => {

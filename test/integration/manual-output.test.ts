@@ -17,5 +17,5 @@ test.each([
   ['a missing line', 'lease-00ff00ff00ff is ready after 1s (2 of 5)'],
   ['a further line', 'lease-00ff00ff00ff is ready after 1s (2 of 5)\npod web-5f9c7b8d4-qqzrt: now Running\nerror'],
 ])('%s is a difference', (_, printed) => {
-  expect(compare(printed)).toThrow()
+  expect(compare(printed)).toThrow(expect.objectContaining({ name: 'AssertionError' }))
 })

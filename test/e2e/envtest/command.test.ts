@@ -202,7 +202,9 @@ test('refuses a second API server on one etcd, and ends the first with its etcd'
   await environment.stopEtcd()
   const log = join(variables['KUBEBUILDER_ASSETS']!, 'kobe-envtest.log')
   await expect.poll(() => readFileSync(log, 'utf8'), PATIENTLY).toContain('failed: etcd was stopped')
-  await expect(environment.admin('GET', DEFAULT)).rejects.toThrow()
+  await expect(environment.admin('GET', DEFAULT)).rejects.toMatchObject({
+    code: expect.stringMatching(/^ECONN(REFUSED|RESET)$/),
+  })
 })
 
 test('names an unsupported flag of etcd', async () => {

@@ -30,6 +30,12 @@ const at = (values: unknown, path: readonly string[]): unknown =>
   path.reduce((value, key) => (isRecord(value) ? value[key] : undefined), values)
 const DOCUMENTED = pathsOf(read('values.schema.json')).filter((path) => at(DEFAULTS, path) !== undefined)
 
+/** A value also has an effect if the chart refuses to go without it. Any other failure of Helm proves nothing, and is thrown again. */
+function refusalOfChart(error: Error): string {
+  if (/^Error: execution error at \(kobe\/templates\//m.test(error.message)) return error.message
+  throw error
+}
+
 test('the files in ci/ set every documented value', () => {
   const files = VALUE_FILES.map(read)
   expect(DOCUMENTED.filter((path) => files.every((values) => at(values, path) === undefined))).toEqual([])
@@ -84,7 +90,9 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart on a real API server',
       const [name, value] = [path.join('.'), at(values, path)]
       if (isRecord(value)) for (const leaf of leaves(value)) expect(rendered, name).toContain(String(leaf))
       else {
-        const reset = await render(...base, `--set-json=${name}=${JSON.stringify(at(DEFAULTS, path))}`).catch(String)
+        const reset = await render(...base, `--set-json=${name}=${JSON.stringify(at(DEFAULTS, path))}`).catch(
+          refusalOfChart,
+        )
         expect(reset === rendered, name).toBe(false)
       }
     }

@@ -162,7 +162,9 @@ test('the share fails without any one of the libraries that are loaded late', as
   const [endpoint, unused] = [await logIn(await member('first', 'process')), await member('second', 'process')]
   for (const [library, scenario] of Object.entries(SCENARIO_OF)) {
     writeFileSync(inDist('required', library), '')
-    await expect(replay(endpoint, scenario), library).rejects.toThrow()
+    await expect(replay(endpoint, scenario), library).rejects.toMatchObject({
+      actual: expect.arrayContaining([expect.objectContaining({ scenario })]),
+    })
   }
   writeFileSync(inDist('required', 'jose.js'), '')
   await expect(logIn(unused)).rejects.toThrow('replay/token')

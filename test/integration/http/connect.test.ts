@@ -137,7 +137,7 @@ describe('a request through /connect', () => {
       setImmediate(() => response.destroy())
     }
     const answer = await send(await boundLease(), '/logs')
-    await expect(answer.text()).rejects.toThrow()
+    await expect(answer.text()).rejects.toMatchObject({ code: 'ECONNRESET' })
     const metric = 'kobe_connect_proxy_error_reason_total{reason="upstream_response"} 1'
     await expect
       .poll(async () => (await fixture.world.registry.metrics()).includes(metric), { timeout: 10_000 })

@@ -153,9 +153,9 @@ describe("the kubelet of a guest's nodes", () => {
     const path = '/containerLogs/default/web/main'
     expect(await refusal(path, {}, await certificateOf('admin'))).toContain('403 Only')
     expect(await refusal('/exec/default/web/main', UPGRADE, await certificateOf('admin'))).toContain('403 Only')
-    await expect(refusal(path, {}, {})).rejects.toThrow()
+    await expect(refusal(path, {}, {})).rejects.toMatchObject({ code: 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED' })
     const foreign = { ...(await createPki({ hosts: [] })), user: 'kube-apiserver-kubelet-client', groups: [] }
-    await expect(refusal(path, {}, await issueClientCertificate(foreign))).rejects.toThrow()
+    await expect(refusal(path, {}, await issueClientCertificate(foreign))).rejects.toMatchObject({ code: 'ECONNRESET' })
     expect(received).toEqual([])
   })
 })

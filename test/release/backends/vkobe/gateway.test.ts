@@ -123,7 +123,8 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images', 'image', 'tra
       const pools = () => callApi({ host: '127.0.0.1', port, name: KOBE_HOST, ca: pki.caCert, token })
       await expect.poll(pools, POLL).toContain('light')
       await follow(world, GUIDE, 'Clean up')
-      await expect.poll(() => pools().catch(String), POLL).not.toContain('light')
+      // The certificate goes with the Gateway, so this request does not check it. Kobe itself would answer 401.
+      await expect.poll(() => open(`https://${KOBE_HOST}:${port}/v1/pools`), POLL).toMatch(/^404 /)
     })
   },
 )
