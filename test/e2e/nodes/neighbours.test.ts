@@ -176,6 +176,7 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
       event: 'Cancelled',
       message: expect.stringContaining('by the deletion of the ManagedCluster'),
     })
-    expect((await rotation).code).not.toBe(0)
+    const output = expect.stringContaining('cancelled by the deletion of the ManagedCluster')
+    expect(await rotation).toMatchObject({ code: 10, output })
   })
 })
