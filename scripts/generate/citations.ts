@@ -18,7 +18,7 @@ function npmCommands(): string[] {
   const suites = SUITE_TIERS.flatMap(filesOf)
   const works = ([, script = '', suite]: RegExpExecArray) =>
     script in scripts && (script !== 'e2e' || suite === undefined || suites.some((file) => isInSuite(file, suite)))
-  return globSync(['*.md', 'docs/**/*.md'], { cwd: ROOT }).flatMap((page) =>
+  return globSync(['*.md', '{docs,design}/**/*.md'], { cwd: ROOT }).flatMap((page) =>
     [...read(page).matchAll(/npm (?:run |(?=start|test))([a-z\d:]+)(?: -- ([a-z][\w/-]*))?/g)]
       .filter((command) => !works(command))
       .map(([command]) => `${page}: \`${command}\` names no script or suite`),
@@ -27,7 +27,7 @@ function npmCommands(): string[] {
 
 /** A guide may shorten a path, so it is enough that some file or folder ends in it. */
 function pathsInGuides(): string[] {
-  const known = globSync('{src,test,scripts,docs,deploy,action,bench,bin}/**', { cwd: ROOT }).map(
+  const known = globSync('{src,test,scripts,docs,design,deploy,action,bench,bin}/**', { cwd: ROOT }).map(
     (path) => `/${path.replaceAll('\\', '/')}`,
   )
   const exists = (page: string, path: string): boolean =>

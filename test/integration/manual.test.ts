@@ -137,7 +137,7 @@ function resolves(page: string, link: string): boolean {
 }
 
 test('every link leads to a file and a heading that exist', () => {
-  const broken = pages('*.md', 'docs/**/*.md').flatMap((page) =>
+  const broken = pages('*.md', '{docs,design}/**/*.md').flatMap((page) =>
     [...proseOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
       .filter(([, link]) => !resolves(page, link!))
       .map(([, link]) => `${page}: ${link}`),
@@ -157,7 +157,7 @@ test('the installed manual links only to files of the package, and the sources t
           ?.map((link) => join(dirname(page), link)) ?? [],
     )
     .filter((path) => !isShipped(path))
-  const sources = readFromRoot('docs/architecture.md').match(/(?<=`)src\/[-\w/]+\.ts(?=`)/g)!
+  const sources = readFromRoot('design/architecture.md').match(/(?<=`)src\/[-\w/]+\.ts(?=`)/g)!
   expect([...outside, ...sources.filter((path) => !existsSync(join(ROOT, path)))]).toEqual([])
 })
 

@@ -8,7 +8,7 @@ import { isGolden } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 
 interface BrokenInvariant {
-  /** The invariant's ID in docs/architecture.md: `I1` or `I3`. */
+  /** The invariant's ID in design/architecture.md: `I1` or `I3`. */
   readonly invariant: string
   readonly message: string
 }

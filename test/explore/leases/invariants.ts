@@ -1,5 +1,5 @@
 /**
- * The invariants of every state and write (I1 to I3, I6, I8, I11). They are written from `docs/architecture.md`, on the raw objects, and share no
+ * The invariants of every state and write (I1 to I3, I6, I8, I11). They are written from `design/architecture.md`, on the raw objects, and share no
  * code with the code under test. I7 is checked in settled states (`match.ts`), and I10 on every response (`calls.ts`).
  */
 import type { KubeObject } from '../../../src/api/resource.ts'

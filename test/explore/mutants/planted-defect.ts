@@ -2,7 +2,7 @@
 export interface PlantedDefect {
   /** What the defect does. */
   readonly name: string
-  /** The rule or invariant that it breaks, as `docs/architecture.md` or the explorer names it. */
+  /** The rule or invariant that it breaks, as `design/architecture.md` or the explorer names it. */
   readonly breaks: string
   /** Relative to the root of the repository. */
   readonly file: string

@@ -1,5 +1,5 @@
 /**
- * The invariants of every state (I1 to I9) and of every pool plan. They are written from `docs/architecture.md`, on the raw objects,
+ * The invariants of every state (I1 to I9) and of every pool plan. They are written from `design/architecture.md`, on the raw objects,
  * and share no code with the planners under test.
  */
 
