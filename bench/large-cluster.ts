@@ -15,7 +15,7 @@ import { type Bound, compareWithBaseline } from './support/beside-baseline.ts'
 import { serverFor, startLargeCluster } from './support/large-cluster/cluster.ts'
 import { startMeasuredOperator } from './support/large-cluster/operator.ts'
 
-/** The memory limit that docs/reference/large-clusters.md recommends. */
+/** The memory limit that docs/reference/systems.md recommends. */
 const LIMIT_MIB = 1_024
 const SYNC_MS = 600_000
 /** Ratios to the baseline. */

@@ -1,4 +1,4 @@
-# Every type of check in docs/reference/health-checks.md. A template: the Secrets, URLs and image are placeholders for your own.
+# Every type of check in docs/guides/stop-when-service-suffers.md. A template: the Secrets, URLs and image are placeholders for your own.
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: ManagedCluster
 metadata:

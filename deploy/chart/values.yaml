@@ -158,7 +158,7 @@ diagnostics:
     # Default: the role of the ServiceAccount.
     credentialsSecret: ""
 
-# Enough for 100 members and a lease a second. For managed clusters with thousands of nodes, see docs/reference/large-clusters.md.
+# Enough for 100 members and a lease a second. For managed clusters with thousands of nodes, see docs/reference/systems.md#large-clusters.
 resources:
   requests:
     cpu: 300m

@@ -226,7 +226,7 @@ spec:
                           maxLength: 1024
                           type: string
                     webhook:
-                      description: "Your own HTTP service controls the machines: docs/reference/webhook-protocol.md."
+                      description: "Your own HTTP service controls the machines: docs/guides/webhook-provider.md."
                       type: object
                       properties:
                         url:

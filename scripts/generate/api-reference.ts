@@ -41,26 +41,24 @@ export const apiReference: Generator = {
   run: async () =>
     new Map([
       ['docs/reference/http-routes.md', routesPage((await describeApi(KOBE_VERSION)) as Api)],
-      withParts('docs/reference/errors.md', { reasons: errorTable() }),
+      withParts('docs/reference/http-api.md', { reasons: errorTable() }),
       withParts('docs/reference/ci.md', { 'inputs and outputs': actionTables() }),
-      withParts('docs/reference/libraries.md', {
+      withParts('docs/guides/libraries.md', {
+        ...examplePrograms('lease-cluster.mjs', 'control-plane.mjs'),
         leaseCluster: optionsTable({ 'client/request-lease': 'LeaseClusterOptions' }),
         startControlPlane: optionsTable({
           'embedded-kubernetes/control-plane/options': 'ControlPlaneOptions',
           'embedded-kubernetes/standalone/index': 'ControlPlaneOptions',
         }),
-      }),
-      withParts('docs/reference/retries.md', {
         options: optionsTable({ 'client/retry': 'RetryOptions', 'client/api': 'CallOptions' }),
       }),
       withParts('docs/reference/simulated-nodes.md', {
         nodes: annotationsTable('src/embedded-kubernetes/simulation/annotations.ts', 'NODE_ANNOTATIONS'),
         machines: annotationsTable('src/providers/simulated/script.ts', 'CLOUD_ANNOTATIONS'),
       }),
-      withParts('docs/reference/embedded-clusters.md', {
+      withParts('docs/guides/embedded-clusters.md', {
         pods: annotationsTable('src/embedded-kubernetes/simulation/annotations.ts', 'POD_ANNOTATIONS'),
       }),
-      withParts('docs/guides/libraries.md', examplePrograms('lease-cluster.mjs', 'control-plane.mjs')),
     ]),
 }
 

@@ -184,7 +184,7 @@ function withUnknownOutcome(error: KobeError): KobeError {
   return new KobeError(error.code, error.message, { ...error, fix, cause: error.cause })
 }
 
-/** The body of an error response from Kobe; see docs/reference/errors.md. */
+/** The body of an error response from Kobe; see docs/reference/http-api.md. */
 interface ErrorBody {
   readonly error?: string
   readonly detail?: string

@@ -38,7 +38,7 @@ export class KobeError extends Error {
   readonly fix: string | undefined
   /** The status of the HTTP response that caused the error, if it was recorded. */
   readonly status: number | undefined
-  /** A code that is more exact than `code`, usually the API's stable error code; see docs/reference/errors.md. */
+  /** A code that is more exact than `code`, usually the API's stable error code; see docs/reference/http-api.md. */
   readonly reason: string | undefined
   /** The server's Retry-After value. */
   readonly retryAfterSeconds: number | undefined

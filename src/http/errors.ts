@@ -1,7 +1,7 @@
 /**
  * Collects all API errors from the `errors.ts` of each folder. An error's body is `{error, detail?, reason, field?}`:
  * `error` says what happened, `detail` says why and what to do, `reason` is the stable key in `API_ERRORS`, and `field`
- * is the offending part of the request. The table in `docs/reference/errors.md` is generated from `API_ERRORS`.
+ * is the offending part of the request. The table in `docs/reference/http-api.md` is generated from `API_ERRORS`.
  */
 
 import { omitUndefined } from '../base/omit-undefined.ts'

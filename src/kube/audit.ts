@@ -1,6 +1,6 @@
 /**
  * Writes the audit log, which has one line for each event, with the event's name in the field `audit`.
- * docs/reference/audit-log.md describes the events.
+ * docs/reference/access.md describes the events.
  */
 import type { Log } from './log.ts'
 

@@ -80,7 +80,7 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
   },
   embedded: {
     summary:
-      "An API server on the operator's machine. It can [simulate workloads](embedded-clusters.md), or [run them in a container](containers.md).",
+      "An API server on the operator's machine. It can [simulate workloads](../guides/embedded-clusters.md#how-embedded-clusters-work), or [run them in a container](containers.md).",
     needsRealHost: false,
     create: createEmbeddedBackend,
   },

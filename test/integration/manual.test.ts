@@ -11,7 +11,7 @@ import { ROOT } from '../support/run.ts'
 
 const pages = (...patterns: string[]) => globSync(patterns, { cwd: ROOT })
 
-/** These tests read a page and run all its blocks. */
+/** These tests read a page and run all its blocks, or all blocks of the section after the colon. */
 const RUN_WHOLE: Readonly<Record<string, string>> = {
   'back-up-and-restore.md': 'test/e2e/docs/backup.test.ts',
   'test-a-chart.md': 'test/e2e/charts/strict.test.ts',
@@ -22,11 +22,11 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'patch-nodes.md': 'test/e2e/cli/maintain.test.ts',
   'envtest.md': 'test/e2e/envtest/command.test.ts',
   'libraries.md': 'test/e2e/docs/libraries.test.ts',
-  'docs/reference/envtest.md': 'test/release/envtest/leased-cluster.test.ts',
+  'envtest.md: How kobe envtest works': 'test/release/envtest/leased-cluster.test.ts',
   'run-without-helm.md': 'test/e2e/docs/own-cluster.test.ts',
   'move-from-kured.md': 'test/release/nodes/workers.test.ts',
   'single-sign-on.md': 'test/release/systems/keycloak.test.ts',
-  'recover-from-a-bad-patch.md': 'test/e2e/cli/maintain-guards.test.ts',
+  'patch-nodes.md: Recover from a bad patch': 'test/e2e/cli/maintain-guards.test.ts',
   'restore-etcd.md': 'test/release/nodes/kubeadm.test.ts',
   'run-your-image.md': 'test/cluster/containers/guide.test.ts',
   'warm-containers.md': 'test/release/containers/pools.test.ts',
@@ -41,7 +41,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'vkobe-gateway.md': 'test/release/backends/vkobe/gateway.test.ts',
 
   'aws.md': 'test/e2e/providers/aws/rotation.test.ts',
-  'docs/reference/admission-policies.md': 'test/e2e/admission/policies.test.ts',
+  'docs/reference/admission.md': 'test/e2e/admission/policies.test.ts',
   'docs/reference/argo-cd.md': 'test/e2e/argo-cd/health.test.ts',
   'docs/reference/cloudstack.md': 'test/e2e/providers/cloudstack/world.ts',
   'docs/reference/http-api.md': 'test/e2e/docs/examples.test.ts',
@@ -68,7 +68,8 @@ const NOT_RUN = ['docs/guides/helm.md: 1. Build the image', 'docs/guides/upgrade
 function isRun(page: string, block: Block, isFirstOfSection: boolean): boolean {
   const name = page.replace('docs/guides/', '')
   if (block.language === '' && RUN_IN_ORDER.includes(page)) return true
-  if (name in RUN_WHOLE) return readFromRoot(RUN_WHOLE[name]!).includes(page)
+  const whole = RUN_WHOLE[`${name}: ${block.heading}`] ?? RUN_WHOLE[name]
+  if (whole !== undefined) return readFromRoot(whole).includes(page)
   const source = (RUN_BY_SECTION[name] ?? [])
     .map(readFromRoot)
     .join('\n')
@@ -183,9 +184,11 @@ const RELEASED_ADDRESSES = [
   ...[
     'access',
     'aws',
+    'ci-and-programs',
     'ci-jobs',
     'cluster-api',
     'cluster-api-machines',
+    'k3s-pools',
     'runbook-rollout-stopped',
     'upgrade-a-cluster',
   ].map((name) => `guides/${name}.md`),
@@ -193,6 +196,7 @@ const RELEASED_ADDRESSES = [
   'guides/uninstall.md#remove-everything',
   ...[
     'access',
+    'argo-cd',
     'certificates',
     'ci',
     'cluster-upgrades',
@@ -227,7 +231,7 @@ test('every address that an earlier release links to still exists', () => {
 })
 
 test('the manual lists the images of every version of vkobe', () => {
-  const page = readFromRoot('docs/reference/offline.md')
+  const page = readFromRoot('docs/reference/systems.md')
   for (const image of ['kubernetes', 'etcd'] as const)
     expect(page).toContain(
       Object.values(RELEASES)
@@ -261,9 +265,14 @@ test('every reason that can stop a node operation has a remedy', () => {
   expect(reasons.filter((reason) => !rows.includes(`\`${reason}\``))).toEqual(onlyReport)
 })
 
+/** Such a page only keeps an address of an earlier release alive. */
+const isPointer = (page: string) => /^# .*\n\nThis page has moved to /.test(readFromRoot(page))
+
 test('the index lists every page', () => {
   const index = readFromRoot('docs/README.md')
-  const unlisted = pages('docs/{guides,reference}/*.md').filter((page) => !index.includes(`(${page.slice(5)})`))
+  const unlisted = pages('docs/{guides,reference}/*.md').filter(
+    (page) => !isPointer(page) && !index.includes(`(${page.slice(5)}`),
+  )
   expect(unlisted).toEqual([])
 })
 

@@ -61,7 +61,7 @@ export type RebootSettings = Static<typeof RebootSettingsSchema>
 export const DEFAULT_REBOOT_SETTINGS = applyDefaults(toStructural(RebootSettingsSchema), {}) as RebootSettings
 
 export const WebhookSettingsSchema = object(
-  'Your own HTTP service controls the machines: docs/reference/webhook-protocol.md.',
+  'Your own HTTP service controls the machines: docs/guides/webhook-provider.md.',
   {
     url: url(
       'Where requests are posted, without user and password. Use https outside of a trusted network: responses are not signed.',

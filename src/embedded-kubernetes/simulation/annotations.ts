@@ -1,4 +1,4 @@
-/** Defines the annotations that control how simulated nodes and pods behave. A value that cannot be parsed counts as absent. The field comments are printed in docs/reference/simulated-nodes.md and docs/reference/embedded-clusters.md. */
+/** Defines the annotations that control how simulated nodes and pods behave. A value that cannot be parsed counts as absent. The field comments are printed in docs/reference/simulated-nodes.md and docs/guides/embedded-clusters.md. */
 import type { KubeObject } from '../../api/resource.ts'
 
 const PREFIX = 'sim.kobe.kunobi.ninja'

@@ -1,4 +1,4 @@
-/** The examples of docs/reference/admission-policies.md on a leased cluster. The exact answers are compared by `npm run conformance`. */
+/** The examples of docs/reference/admission.md on a leased cluster. The exact answers are compared by `npm run conformance`. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { blocksOf } from '../../support/harness/manual.ts'
@@ -7,7 +7,7 @@ import { needs } from '../../support/needs.ts'
 import { kubectl } from '../../support/run.ts'
 
 function example(heading: string, language: string): string {
-  const blocks = blocksOf('docs/reference/admission-policies.md')
+  const blocks = blocksOf('docs/reference/admission.md')
   return blocks.find((block) => block.heading === heading && block.language === language)!.lines.join('\n')
 }
 

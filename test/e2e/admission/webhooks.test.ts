@@ -15,7 +15,7 @@ import { needs } from '../../support/needs.ts'
 import { KUBECTL, kubectl, run } from '../../support/run.ts'
 
 const example = (language: string): string =>
-  blocksOf('docs/reference/admission-webhooks.md')
+  blocksOf('docs/reference/admission.md')
     .find((block) => block.language === language)!
     .lines.join('\n')
 

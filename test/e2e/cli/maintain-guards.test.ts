@@ -35,7 +35,9 @@ const readyPods = async ({ client }: MaintainWorld) =>
 describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
   test('the guide: a bad patch stops at its first node, which a corrected command repairs', async () => {
     await using world = await startMaintainWorld(cli)
-    const [patch, repair] = blocksOf('docs/guides/recover-from-a-bad-patch.md').filter(isCommands)
+    const [patch, repair] = blocksOf('docs/guides/patch-nodes.md')
+      .filter(isCommands)
+      .filter(({ heading }) => heading === 'Recover from a bad patch')
     const start = (block: typeof patch) =>
       world.shell(commandsIn(block!)[0]!.replace('maintain', 'maintain --yes --settle-time 0s'))
     await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: 'true' })

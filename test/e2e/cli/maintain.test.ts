@@ -481,7 +481,10 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
       case $remote in *dnf*) ./patch.sh; exit 255;; */reboot-required) [ $KOBE_NODE = worker-2 ];; *) sh -c "$remote";; esac`,
     )
     world.write('bin/needs-restarting', '#!/bin/sh\n[ $KOBE_NODE != worker-2 ]')
-    const blocks = blocksOf('docs/guides/patch-nodes.md').filter(isCommands)
+    // maintain-guards.test.ts runs the section on recovery.
+    const blocks = blocksOf('docs/guides/patch-nodes.md')
+      .filter(isCommands)
+      .filter(({ heading }) => heading !== 'Recover from a bad patch')
     world.write('checks/p99-below', '#!/bin/sh\n[ "$*" = "300ms service=shop" ]')
     const inReadme = 'kobe node maintain --context prod -- ansible-playbook -i hosts.ini patch.yml --limit {node}'
     await expectFinished(world, world.shell(inReadme.replace('maintain', 'maintain --yes --settle-time 0s')))

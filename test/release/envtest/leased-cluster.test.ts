@@ -16,7 +16,10 @@ test.runIf(needs('controller-runtime'))('an envtest suite with USE_EXISTING_CLUS
   program('kobe', `exec "${NODE}" "${join(ROOT, 'bin', 'kobe.js')}" "$@"`)
   // Compiling the suite takes minutes, so `go test` stands for the binary that `go test -c` left beside the judge.
   program('go', `[ "$*" = "test ./..." ] && exec "${judgeCommand('controller-runtime')![0]}.test" -test.v`)
-  const commands = blocksOf('docs/reference/envtest.md').flatMap(commandsIn).join('\n')
+  const commands = blocksOf('docs/guides/envtest.md')
+    .filter(({ heading }) => heading === 'How kobe envtest works')
+    .flatMap(commandsIn)
+    .join('\n')
   const printed = await ok('sh', ['-ec', commands], {
     cwd: join(ROOT, 'test', 'judges', 'controller-runtime'),
     env: { HOME: home, XDG_CONFIG_HOME: join(home, '.config'), PATH: `${home}${delimiter}${process.env['PATH']}` },
