@@ -258,8 +258,9 @@ test('every reason that can stop a node operation has a remedy', () => {
   const stopping = sections.filter((section) => /^(Why nothing new starts|Failures)\n/.test(section))
   const onlyReport = ['Resumed', 'NodeJoining', 'Interruption', 'StartFirst']
   const reasons = stopping.join().match(/(?<=^ {2})\w+(?=:)/gm)!
-  const rows = readFromRoot('docs/reference/rollout-failures.md')
-    .match(/^\| [^|]+/gm)!
+  const rows = readFromRoot('docs/reference/reasons.md')
+    .split('## Pools')[0]!
+    .match(/^\| `\w+`(?= \| .+ \| \S.* \|$)/gm)!
     .join()
   expect(reasons).toEqual(expect.arrayContaining(['LateReboot', 'BudgetClosed']))
   expect(reasons.filter((reason) => !rows.includes(`\`${reason}\``))).toEqual(onlyReport)

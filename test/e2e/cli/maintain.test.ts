@@ -20,7 +20,7 @@ import {
   installCli,
   startMaintainWorld,
 } from '../../support/harness/maintain-world.ts'
-import { blocksOf, expectPrinted, isCommands } from '../../support/harness/manual.ts'
+import { blocksOf, commandsOutside, expectPrinted } from '../../support/harness/manual.ts'
 import { pinnedTo, RESTART, startServicesWorld, WORKERS } from '../../support/harness/services-world.ts'
 import { needs } from '../../support/needs.ts'
 import { until } from '../../support/run.ts'
@@ -481,10 +481,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
       case $remote in *dnf*) ./patch.sh; exit 255;; */reboot-required) [ $KOBE_NODE = worker-2 ];; *) sh -c "$remote";; esac`,
     )
     world.write('bin/needs-restarting', '#!/bin/sh\n[ $KOBE_NODE != worker-2 ]')
-    // maintain-guards.test.ts runs the section on recovery.
-    const blocks = blocksOf('docs/guides/patch-nodes.md')
-      .filter(isCommands)
-      .filter(({ heading }) => heading !== 'Recover from a bad patch')
+    const blocks = commandsOutside('docs/guides/patch-nodes.md', 'Recover from a bad patch')
     world.write('checks/p99-below', '#!/bin/sh\n[ "$*" = "300ms service=shop" ]')
     const inReadme = 'kobe node maintain --context prod -- ansible-playbook -i hosts.ini patch.yml --limit {node}'
     await expectFinished(world, world.shell(inReadme.replace('maintain', 'maintain --yes --settle-time 0s')))

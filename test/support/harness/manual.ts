@@ -69,6 +69,10 @@ export function blocksOf(page: string): Block[] {
 
 export const isCommands = ({ language, file }: Block): boolean => ['', 'sh'].includes(language) && file === undefined
 
+/** The blocks of commands of a page, without those of a section that another test runs. */
+export const commandsOutside = (page: string, heading: string): Block[] =>
+  blocksOf(page).filter((block) => isCommands(block) && block.heading !== heading)
+
 /** The first block of commands under the heading of a guide that begins with `heading`. */
 export function blockUnder(guide: string, heading: string): Block {
   const block = blocksOf(`docs/guides/${guide}`).find((one) => isCommands(one) && one.heading.startsWith(heading))
