@@ -25,6 +25,7 @@ import { lintSchemas } from './lint-schema.ts'
 import { metricsReference } from './metrics-reference.ts'
 import { operatorRights } from './operator-rights.ts'
 import { reasonsReference } from './reasons-reference.ts'
+import { timersReference } from './timers-reference.ts'
 import { versionFiles } from './version-files.ts'
 
 /** All generators, in order. Add new ones here. */
@@ -46,6 +47,7 @@ const GENERATORS: readonly Generator[] = [
   cliReference,
   metricsReference,
   reasonsReference,
+  timersReference,
   // The bundle contains generated files, so it comes last.
   actionBundle,
 ]

@@ -80,7 +80,7 @@ function isRun(page: string, block: Block, isFirstOfSection: boolean): boolean {
 }
 
 test('a test runs every block of commands in the README, the guides and the reference', () => {
-  const notRun = pages('README.md', 'docs/{guides,reference}/*.md').flatMap((page) =>
+  const notRun = pages('README.md', 'docs/{concepts,guides,reference}/*.md').flatMap((page) =>
     blocksOf(page)
       .filter(({ language, file }) => ['', 'sh', 'bash', 'shell', 'console'].includes(language) && !file)
       .filter((block, index, all) => !isRun(page, block, all[index - 1]?.heading !== block.heading))
@@ -269,12 +269,16 @@ test('every reason that can stop a node operation has a remedy', () => {
 /** Such a page only keeps an address of an earlier release alive. */
 const isPointer = (page: string) => /^# .*\n\nThis page has moved to /.test(readFromRoot(page))
 
-test('the index lists every page', () => {
-  const index = readFromRoot('docs/README.md')
-  const unlisted = pages('docs/{guides,reference}/*.md').filter(
-    (page) => !isPointer(page) && !index.includes(`(${page.slice(5)}`),
-  )
-  expect(unlisted).toEqual([])
+test('the index, or one of the lists that it links to, lists every page', () => {
+  const linksOf = (page: string) =>
+    proseOf(page)
+      .match(/(?<=\]\()(?!https?:)[^)\s#]+/g)!
+      .map((link) => join(dirname(page), link))
+  const lists = pages('docs/concepts/*.md', 'docs/reference/README.md')
+  const inIndex = linksOf('docs/README.md')
+  expect(inIndex).toEqual(expect.arrayContaining(lists))
+  const listed = [...inIndex, ...lists.flatMap(linksOf)]
+  expect(pages('docs/{guides,reference}/*.md').filter((page) => !isPointer(page) && !listed.includes(page))).toEqual([])
 })
 
 test('the reference names every variable that the source reads', () => {
