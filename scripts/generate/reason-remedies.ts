@@ -11,15 +11,15 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
   OldPoolGrows:
     'Keep the old pool from growing, abort the run, and start a new one. Or resume with `--allow-pool-growth`. See [the details](autoscalers.md#nodes-that-join-during-an-operation).',
   PodsPending:
-    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](availability.md#waiting-for-evicted-workloads).',
+    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](../guides/keep-services-up.md#waiting-for-evicted-workloads).',
   PodsFailing:
-    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](availability.md#waiting-for-evicted-workloads).',
+    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](../guides/keep-services-up.md#waiting-for-evicted-workloads).',
   PodsNotReady:
-    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](availability.md#waiting-for-evicted-workloads).',
+    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](../guides/keep-services-up.md#waiting-for-evicted-workloads).',
   DamageRemains:
-    'An earlier operation left a workload with too few Ready pods. Repair it, or use `--accept-damage`. See [the details](availability.md#repeat-a-failed-operation).',
+    'An earlier operation left a workload with too few Ready pods. Repair it, or use `--accept-damage`. See [the details](../guides/keep-services-up.md#repeat-a-failed-operation).',
   PodMustStay:
-    'Evicting the named pod would harm its workload. Apply [the fix for the quoted cause](availability.md#successors-that-would-be-refused-or-do-harm), or keep the pod from [coming back to its node](safeguards.md#pods-that-come-back).',
+    'Evicting the named pod would harm its workload. Apply [the fix for the quoted cause](../guides/keep-services-up.md#successors-that-would-be-refused-or-do-harm), or keep the pod from [coming back to its node](safeguards.md#pods-that-come-back).',
   NodeSuspect:
     'Your change has probably broken the named node. Correct the change, and apply it again. See [the details](safeguards.md#after-the-failure).',
   NodeTakesNoPods:
@@ -29,7 +29,7 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
   NodeWriteRefused:
     'Allow Kobe to change the named Node, or exempt Kobe from the admission rule that the message quotes.',
   BudgetClosed:
-    'Check the operator that manages it, or raise `nodeTimeout`. See [the details](availability.md#databases).',
+    'Check the operator that manages it, or raise `nodeTimeout`. See [the details](../guides/keep-services-up.md#databases).',
   PreflightFailed: 'Repair or remove the named nodes that are down.',
   BudgetSpent: 'Repair or remove the named nodes that are down.',
   QuorumAtRisk: 'Repair or remove the unhealthy member of etcd.',

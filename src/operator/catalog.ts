@@ -1,6 +1,6 @@
 /**
  * Lists every backend and machine provider, and whether this version implements it. The operator's wiring, the default
- * backend, admission rules, error messages, CLI choices and docs/reference/backends.md derive from these lists. Run
+ * backend, admission rules, error messages, CLI choices and the manual derive from these lists. Run
  * `npm run generate` after a change.
  */
 
@@ -80,7 +80,7 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
   },
   embedded: {
     summary:
-      "An API server on the operator's machine. It can [simulate workloads](../guides/embedded-clusters.md#how-embedded-clusters-work), or [run them in a container](containers.md).",
+      "An API server on the operator's machine. It can [simulate workloads](../guides/embedded-clusters.md#how-embedded-clusters-work), or [run them in a container](../reference/containers.md).",
     needsRealHost: false,
     create: createEmbeddedBackend,
   },
@@ -113,7 +113,7 @@ export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
     create: createSimulatedProvider,
   },
   cloudstack: {
-    summary: 'Virtual machines of [Apache CloudStack](cloudstack.md).',
+    summary: 'Virtual machines of [Apache CloudStack](../reference/cloudstack.md).',
     create: createCloudStackProvider,
   },
   awsAutoScaling: { summary: 'Instances of AWS Auto Scaling groups.', create: createAwsProvider },

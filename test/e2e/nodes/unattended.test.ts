@@ -35,7 +35,7 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
 
   const PAGES = [
     'guides/move-from-kured',
-    'reference/availability',
+    'guides/keep-services-up',
     'reference/safeguards',
     'reference/node-operations',
   ]
