@@ -25,6 +25,7 @@ rbac:
   nodes: true
   reboot: true
   startFirst: true
+  makeRoom: true
   clusterApi: {pools: true, namespaces: true, machineNamespaces: [default]}
 serviceAccount:
   annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::111122223333:role/kobe"}

@@ -42,7 +42,9 @@ class IdleLimit {
   }
 
   learn(silentMs: number): void {
-    this.#learned = { seconds: Math.floor(silentMs / 2_000), until: this.#clock.monotonic() + SHORT_WATCHES_MS }
+    // A busy process notices a cut late, so the shortest silence is closest to the proxy's timeout.
+    const seconds = Math.min(Math.floor(silentMs / 2_000), this.watchSeconds ?? Number.POSITIVE_INFINITY)
+    this.#learned = { seconds, until: this.#clock.monotonic() + SHORT_WATCHES_MS }
   }
 }
 

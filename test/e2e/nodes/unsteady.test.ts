@@ -23,7 +23,8 @@ const workers = (count: number): string[] => Array.from({ length: count }, (_, i
 describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
   test('finishes 30 nodes through a proxy that throttles, expires tokens and closes idle connections', async () => {
     await using world = await startMaintainWorld(cli, { workers: 30 })
-    const unsteadiness = { throttlesEvery: 20, tokenSeconds: 7, idleMs: 4_000 }
+    // If this machine stalls for half of `idleMs`, the proxy cuts even a short watch, and Kobe rightly reports what it has missed.
+    const unsteadiness = { throttlesEvery: 20, tokenSeconds: 7, idleMs: 16_000 }
     using proxy = await startUnsteadyProxy(stringify(world.config), unsteadiness)
     // The plugin names no expiry, so only a 401 tells Kobe that a token is old.
     const exec = { command: 'sh', args: ['-c', 'echo "{\\"status\\":{\\"token\\":\\"$(date +%s)\\"}}"'] }
@@ -34,8 +35,8 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     await patching.runsFor('worker-1')
     const { expired } = proxy.counts
     await patching.reaches(
-      'two more tokens have expired',
-      () => proxy.counts.expired >= expired + 2 && proxy.counts.closed > 0,
+      'two more tokens have expired, and the watch of pods has been cut and has adapted',
+      () => proxy.counts.expired >= expired + 2 && proxy.counts.closed > 0 && proxy.counts.shortPodWatches > 0,
     )
     world.release('worker-1')
     const output = await expectEnd(patching, 0, '30 of 30 nodes done.')

@@ -22,7 +22,7 @@ export async function startUnsteadyProxy(kubeconfig: string, { throttlesEvery, t
   const { headers: signIn, ...identity } = await upstream.credentials()
   const agent = new https.Agent({ keepAlive: true, ...upstream.trust, ...identity })
   const { ca, server: certificate } = await createTestCertificates()
-  const counts = { requests: 0, throttled: 0, expired: 0, closed: 0, podLists: 0 }
+  const counts = { requests: 0, throttled: 0, expired: 0, closed: 0, podLists: 0, shortPodWatches: 0 }
   const server = https.createServer(certificate, (request, response) => {
     const { method, url = '', headers } = request
     const { authorization = '', host: _ours, ...others } = headers
@@ -35,6 +35,9 @@ export async function startUnsteadyProxy(kubeconfig: string, { throttlesEvery, t
       return sendStatus(response.setHeader('retry-after', '1'), 429, 'TooManyRequests')
     }
     if (url === '/api/v1/pods?limit=500') counts.podLists += 1
+    const { pathname, searchParams } = new URL(url, upstream.server)
+    const watchMs = Number(searchParams.get('timeoutSeconds') ?? Number.NaN) * 1000
+    if (pathname === '/api/v1/pods' && watchMs < idleMs) counts.shortPodWatches += 1
     const outgoing = https.request(upstream.server + url, { method, agent, headers: { ...others, ...signIn } })
     outgoing.on('response', (answer) => {
       response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders()
