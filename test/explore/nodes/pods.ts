@@ -73,15 +73,15 @@ function checkStop(before: World, after: World, name: string): World {
   return blame(guarded, down === undefined, `N13: ${name} goes down before ${down?.name} is brought back`)
 }
 
-/** A node whose DaemonSet did not come back may stay out of the load balancers. */
-const isGuarded = (guards: NodeGuards | undefined): boolean =>
-  guards?.scaleDown === 'ours' || (guards?.loadBalancers === 'ours' && guards.excludedFor === undefined)
+/** A node whose DaemonSet did not come back may stay out of the load balancers, and a suspect one stays safe from autoscalers (N42). */
+const isGuarded = (guards: NodeGuards | undefined, isSuspect: boolean): boolean =>
+  (guards?.scaleDown === 'ours' && !isSuspect) || (guards?.loadBalancers === 'ours' && guards.excludedFor === undefined)
 
 function checkStatus(before: World, after: World): World {
   const [old, next] = [before.cluster.status?.operation, after.cluster.status?.operation]
   if (old === undefined) return after
   if (next === undefined) {
-    const left = after.members.find((one) => serves(one) && isGuarded(one.node?.guards))
+    const left = after.members.find((one) => serves(one) && isGuarded(one.node?.guards, one.node?.cordon === 'suspect'))
     return blame(after, left === undefined, `N12: the operation ends and leaves a guard on ${left?.name}`)
   }
   const claimed = before.members.filter((one) => !old.batch && next.batch?.nodes.some(({ name }) => name === one.name))
