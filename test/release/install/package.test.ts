@@ -93,7 +93,8 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
 
   test('the tarball installs globally, without a warning', async () => {
     const project = emptyProject()
-    const printed = await shellOk(source, `npm install --global --loglevel=warn ./kobe-${KOBE_VERSION}.tgz 2>&1`, {
+    const printed = await shellOk(source, `npm install --global ./kobe-${KOBE_VERSION}.tgz 2>&1`, {
+      npm_config_loglevel: 'warn',
       ...on(24, project),
       ...NPM,
       npm_config_prefix: project.dir,

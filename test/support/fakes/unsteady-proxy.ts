@@ -40,8 +40,12 @@ export async function startUnsteadyProxy(kubeconfig: string, { throttlesEvery, t
     if (pathname === '/api/v1/pods' && watchMs < idleMs) counts.shortPodWatches += 1
     const outgoing = https.request(upstream.server + url, { method, agent, headers: { ...others, ...signIn } })
     outgoing.on('response', (answer) => {
-      response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders()
-      pipeline(answer, response, () => undefined)
+      // The client may have left, or its connection may have been cut as idle, while the API server was busy.
+      if (response.destroyed) answer.destroy()
+      else {
+        response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders()
+        pipeline(answer, response, () => undefined)
+      }
     })
     return pipeline(request, outgoing, (error) => error && response.destroy())
   })
