@@ -22,7 +22,7 @@ const OWN_PAGES: Readonly<Record<string, string>> = {
   'kobe node': 'node-operations.md',
   'kobe node check': '../guides/check-a-cluster.md#how-the-check-works',
   'kobe node drill': '../guides/drill.md#drills',
-  'kobe node freeze': '../guides/freeze-a-cluster.md#how-a-freeze-works',
+  'kobe node freeze': 'node-operations.md#how-a-freeze-works',
   'kobe node maintain': 'node-maintain.md',
   'kobe node power': '../guides/drill.md#power',
   'kobe node report': 'node-operations.md#reports-of-node-operations',

@@ -20,12 +20,8 @@ export const RUN_IN_ORDER = [
     'access',
     'ssh-keys',
     'verified-destroy',
-    'change-node-settings',
+    'operate-a-cluster',
     'rotate-nodes',
-    'freeze-a-cluster',
-    'upgrade-a-cluster',
-    'scale-a-cluster',
-
     'hooks',
     'automatic-mode',
     'keep-services-up',
