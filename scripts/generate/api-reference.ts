@@ -43,7 +43,7 @@ export const apiReference: Generator = {
     new Map([
       ['docs/reference/http-routes.md', routesPage(withInlineSchemas(await describeApi(KOBE_VERSION)) as Api)],
       withParts('docs/reference/http-api.md', { reasons: errorTable() }),
-      withParts('docs/reference/ci.md', { 'inputs and outputs': actionTables() }),
+      withParts('docs/guides/ci-jobs.md', { 'inputs and outputs': actionTables() }),
       withParts('docs/guides/libraries.md', {
         ...examplePrograms('lease-cluster.mjs', 'control-plane.mjs'),
         leaseCluster: optionsTable({ 'client/request-lease': 'LeaseClusterOptions' }),

@@ -2,12 +2,7 @@
 import { type Generator, readFromRoot } from './generated-files.ts'
 
 const CHART = 'deploy/chart/Chart.yaml'
-const PAGES = [
-  'docs/reference/ci.md',
-
-  'docs/guides/install.md',
-  'docs/guides/helm.md',
-]
+const PAGES = ['docs/guides/ci-jobs.md', 'docs/guides/install.md', 'docs/guides/helm.md']
 const VERSION_OF_FILE = /(?<=\b(?:kobe|kobe-client|kobe-image|helm-chart)-)\d[\w.-]*?(?=\.(?:tgz|tar|cdx\.json)\b)/g
 const VERSION_OF_IMAGE =
   /(?<=(?:\$KOBE_IMAGE|localhost\/kobe):|Installed Kobe |lib\/kobe\/)\d[\w.-]*?\w(?=-1a2b3c4d|[^\w.-]|\.\W)/g

@@ -56,8 +56,7 @@ describe.runIf(needs('actionlint'))('actionlint', () => {
     writeFileSync(join(dir, '.github/workflows/test.yml'), workflow.replace(/my-org\/kobe\/?(.*)@main/g, './$1'))
     return await run(actionlintPath(), [], { cwd: dir })
   }
-  const workflows = ['docs/guides/ci-jobs.md', 'docs/reference/ci.md']
-    .flatMap(blocksOf)
+  const workflows = blocksOf('docs/guides/ci-jobs.md')
     .map(({ lines }) => lines.join('\n'))
     .filter((text) => text.includes('runs-on:'))
 

@@ -1,4 +1,4 @@
-/** The jobs of docs/reference/ci.md, each in an empty folder, with the shell rules of its CI system. */
+/** The jobs of docs/guides/ci-jobs.md, each in an empty folder, with the shell rules of its CI system. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'

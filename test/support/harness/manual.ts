@@ -108,11 +108,10 @@ export function expectPrinted({ output }: Pick<Block, 'output'>, printed: string
 export const commandsIn = ({ lines }: Block): string[] =>
   lines.map((line) => line.replace(/\s+#.*$/, '').trim()).filter((line) => line !== '')
 
-/** The YAML under a heading of the CI guide, or of its reference. */
+/** The YAML under a heading of the CI guide. */
 export const pipelineOf = (heading: string) =>
   parse(
-    ['docs/guides/ci-jobs.md', 'docs/reference/ci.md']
-      .flatMap(blocksOf)
+    blocksOf('docs/guides/ci-jobs.md')
       .find((block) => block.heading === heading && block.language === 'yaml')!
       .lines.join('\n'),
   )
