@@ -25,7 +25,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'envtest.md: How kobe envtest works': 'test/release/envtest/leased-cluster.test.ts',
   'run-without-helm.md': 'test/e2e/docs/own-cluster.test.ts',
   'move-from-kured.md': 'test/release/nodes/workers.test.ts',
-  'single-sign-on.md': 'test/release/systems/keycloak.test.ts',
+  'access.md: Let people log in with single sign-on': 'test/release/systems/keycloak.test.ts',
   'patch-nodes.md: Recover from a bad patch': 'test/e2e/cli/maintain-guards.test.ts',
   'restore-etcd.md': 'test/release/nodes/kubeadm.test.ts',
   'run-your-image.md': 'test/cluster/containers/guide.test.ts',

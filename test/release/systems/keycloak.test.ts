@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { judgeCommand } from '../../../scripts/assets/judges.ts'
 import { followGuide } from '../../support/harness/follow-guide.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
-import { blocksOf, expectPrinted } from '../../support/harness/manual.ts'
+import { expectPrinted, sectionOf } from '../../support/harness/manual.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
 import { TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
@@ -22,8 +22,8 @@ describe.runIf(needs('kubectl', 'own-network', 'keycloak'))('Keycloak', { timeou
   let url: string
 
   const blocksUnder = (section: string) =>
-    blocksOf('docs/guides/single-sign-on.md')
-      .filter(({ heading }) => heading === section)
+    sectionOf('docs/guides/access.md', 'Let people log in with single sign-on')
+      .filter(({ subheading }) => subheading === section)
       .map((block) => ({
         ...block,
         lines: block.lines.map((line) => line.replace('https://login.example.com', `${url}/realms/team`)),

@@ -18,7 +18,6 @@ export const RUN_IN_ORDER = [
     'ci-jobs',
     'debug-a-failed-job',
     'access',
-    'ssh-keys',
     'verified-destroy',
     'operate-a-cluster',
     'rotate-nodes',
@@ -33,6 +32,8 @@ export const RUN_IN_ORDER = [
 export interface Block {
   /** The nearest heading of the second level above the block. */
   readonly heading: string
+  /** The nearest heading of the third level between that heading and the block. */
+  readonly subheading?: string
   /** Commands have none, or `sh`. Output and manifests have another. */
   readonly language: string
   readonly lines: readonly string[]
@@ -44,17 +45,24 @@ export interface Block {
 
 export const readFromRoot = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
+type Headings = Pick<Block, 'heading' | 'subheading'>
+
+function headingsAfter(line: string, before: Headings): Headings {
+  if (line.startsWith('## ')) return { heading: line.slice(3) }
+  return line.startsWith('### ') ? { ...before, subheading: line.slice(4) } : before
+}
+
 export function blocksOf(page: string): Block[] {
   const blocks: Block[] = []
-  let heading = ''
+  let headings: Headings = { heading: '' }
   let lines: string[] | undefined
   for (const line of readFromRoot(page).split('\n')) {
     if (line.startsWith('```')) {
       lines = lines === undefined ? [] : undefined
       const [, language = '', file] = /^```(\w*)(?: title="(.*)")?/.exec(line)!
-      if (lines !== undefined) blocks.push({ heading, language, lines, file })
+      if (lines !== undefined) blocks.push({ ...headings, language, lines, file })
     } else if (lines !== undefined) lines.push(line)
-    else if (line.startsWith('## ')) heading = line.slice(3)
+    else headings = headingsAfter(line, headings)
   }
   return blocks.map((block, index) => {
     const next = blocks[index + 1]
@@ -64,6 +72,12 @@ export function blocksOf(page: string): Block[] {
 }
 
 export const isCommands = ({ language, file }: Block): boolean => ['', 'sh'].includes(language) && file === undefined
+
+/** The blocks under one heading of the second level. A heading without blocks is an error, so that a renamed one cannot empty a test. */
+export function sectionOf(page: string, heading: string): Block[] {
+  const blocks = blocksOf(page).filter((block) => block.heading === heading)
+  return blocks.length > 0 ? blocks : assert.fail(`${page} has no blocks under "${heading}"`)
+}
 
 /** The blocks of commands of a page, without those of a section that another test runs. */
 export const commandsOutside = (page: string, heading: string): Block[] =>
