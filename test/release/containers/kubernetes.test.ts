@@ -5,6 +5,7 @@ import { olderKubernetesMirror } from '../../../scripts/assets/older-kubernetes.
 import { TESTED_KUBERNETES } from '../../../src/api/kubernetes-versions.ts'
 import { KUBERNETES_PROGRAMS } from '../../../src/backends/embedded/container-engine/kubernetes-programs.ts'
 import type { EngineWorld } from '../../support/harness/engine-world.ts'
+import { sectionOf } from '../../support/harness/manual.ts'
 import { startEngineWorld, UP } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'
 import { ROOT } from '../../support/run.ts'
@@ -38,7 +39,7 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
   afterAll(() => world?.[Symbol.asyncDispose]())
 
   test("the guides' job passes on 1.34, which needs no mirror, and on 1.31", async () => {
-    await world.follow('docs/guides/run-your-image.md')
+    await world.follow(sectionOf('docs/guides/run-your-image.md', 'Test the image in a temporary cluster'))
     await world.follow('docs/guides/move-from-kind.md', MIRROR)
   })
 
@@ -177,7 +178,7 @@ test.runIf(needs('podman', 'older-kubernetes'))(
   { timeout: 600_000 },
   async () => {
     await using world = await startEngineWorld('podman')
-    await world.follow('docs/guides/run-your-image.md')
+    await world.follow(sectionOf('docs/guides/run-your-image.md', 'Test the image in a temporary cluster'))
     // On a machine with cgroup v1, the guide's own `podman run` would add a warning to the output.
     await world.follow('docs/guides/move-from-kind.md', MIRROR, 'PODMAN_IGNORE_CGROUPSV1_WARNING=1')
   },

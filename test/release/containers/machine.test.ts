@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { nodeImageName } from '../../../src/backends/embedded/container-engine/node-image.ts'
 import { ENGINES, type EngineWorld, startEngineWorld } from '../../support/harness/engine-world.ts'
+import { sectionOf } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 
 const LOCAL = 'kobe with-lease --local --containers'
@@ -84,7 +85,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     // Debian's build of the same program stands in for the image.
     await world.sh(`cd $(mktemp -d); cp /usr/bin/docker-registry .; sed s/192.0.2.1// /work/registry.json > config.json
       printf 'FROM ${nodeImageName()}\nCOPY . /\nENTRYPOINT ["/docker-registry", "serve", "/config.json"]' > Dockerfile; docker build --tag registry:2 .`)
-    await world.follow('docs/guides/local-registry.md')
+    await world.follow(sectionOf('docs/guides/run-your-image.md', 'Deploy from a local registry'))
   })
 
   test("a job's end names what nothing acted on, and why the job failed", async () => {

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { buildInputs, NODE_BASE } from '../../../scripts/node-image/build-inputs.ts'
 import { NODE_IMAGE_FILE, nodeImageName } from '../../../src/backends/embedded/container-engine/node-image.ts'
 import { ENGINES, type EngineWorld, startEngineWorld, UP } from '../../support/harness/engine-world.ts'
+import { sectionOf } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { ROOT, until } from '../../support/run.ts'
 
@@ -68,8 +69,8 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
   })
 
   test('the guides work, and leave nothing', async () => {
-    await world.follow('docs/guides/run-your-image.md')
-    await world.follow('docs/guides/warm-containers.md', 'KOBE_STATE_DIR=.kobe-tutorial')
+    await world.follow(sectionOf('docs/guides/run-your-image.md', 'Test the image in a temporary cluster'))
+    await world.follow(sectionOf('docs/guides/run-your-image.md', 'Keep clusters warm'), 'KOBE_STATE_DIR=.kobe-tutorial')
     expect(await world.inventory()).toBe(foreign)
   }, 400_000)
 

@@ -5,7 +5,7 @@ import { startEngineMachine } from '../../../scripts/engine/engines.ts'
 import type { EngineName } from '../../../src/backends/embedded/container-engine/engine.ts'
 import { ok, run, until } from '../run.ts'
 import { followGuide } from './follow-guide.ts'
-import { blocksOf } from './manual.ts'
+import { type Block, blocksOf } from './manual.ts'
 
 export const ENGINES = ['docker', 'podman'] as const
 export const UP = 'kobe up --detach --http-port 0 --https-port 0'
@@ -79,8 +79,9 @@ export async function startEngineWorld(engine: EngineName, folders?: readonly st
     },
     /** All containers, volumes and networks. */
     inventory: () => sh(`${engine} ps --all --quiet; ${engine} volume ls --quiet; ${engine} network ls --quiet`),
-    follow(page: string, ...variables: string[]): Promise<void> {
-      const blocks = blocksOf(page).map((block) => ({
+    /** Runs a whole page, or the given blocks of one. */
+    follow(guide: string | readonly Block[], ...variables: string[]): Promise<void> {
+      const blocks = (typeof guide === 'string' ? blocksOf(guide) : guide).map((block) => ({
         ...block,
         lines: block.lines.map((line) => line.replace(/^docker /, `${engine} `)),
       }))
