@@ -5,8 +5,8 @@ import { olderKubernetesMirror } from '../../../scripts/assets/older-kubernetes.
 import { TESTED_KUBERNETES } from '../../../src/api/kubernetes-versions.ts'
 import { KUBERNETES_PROGRAMS } from '../../../src/backends/embedded/container-engine/kubernetes-programs.ts'
 import type { EngineWorld } from '../../support/harness/engine-world.ts'
-import { sectionOf } from '../../support/harness/manual.ts'
 import { startEngineWorld, UP } from '../../support/harness/engine-world.ts'
+import { sectionOf } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { ROOT } from '../../support/run.ts'
 

@@ -70,7 +70,10 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   test('the guides work, and leave nothing', async () => {
     await world.follow(sectionOf('docs/guides/run-your-image.md', 'Test the image in a temporary cluster'))
-    await world.follow(sectionOf('docs/guides/run-your-image.md', 'Keep clusters warm'), 'KOBE_STATE_DIR=.kobe-tutorial')
+    await world.follow(
+      sectionOf('docs/guides/run-your-image.md', 'Keep clusters warm'),
+      'KOBE_STATE_DIR=.kobe-tutorial',
+    )
     expect(await world.inventory()).toBe(foreign)
   }, 400_000)
 
