@@ -244,7 +244,8 @@ test('a guide that starts or purges Kobe is a tutorial, which cannot reach the s
   const setUp = `unset KOBE_ENDPOINT KOBE_TARGET KOBE_TOKEN\nexport KOBE_STATE_DIR=${TUTORIAL_STATE}\n`
   // Starting the reader's own Kobe is the task of a restore.
   for (const page of pages('README.md', 'docs/guides/*.md').filter((one) => !one.endsWith('back-up-and-restore.md'))) {
-    const text = readFromRoot(page)
+    // A step of a workflow runs on a CI runner, where the reader has no Kobe to lose.
+    const text = readFromRoot(page).replace(/^ +- run: .*/gm, '')
     for (const start of text.match(START) ?? []) {
       expect(text, page).toContain(setUp + start)
       expect(start, page).toContain('--http-port 0 --https-port 0')
