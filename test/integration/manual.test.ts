@@ -25,14 +25,14 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'envtest.md: How kobe envtest works': 'test/release/envtest/leased-cluster.test.ts',
   'run-without-helm.md': 'test/e2e/docs/own-cluster.test.ts',
   'move-from-kured.md': 'test/release/nodes/workers.test.ts',
-  'single-sign-on.md': 'test/release/systems/keycloak.test.ts',
+  'access.md: Let people log in with single sign-on': 'test/release/systems/keycloak.test.ts',
   'patch-nodes.md: Recover from a bad patch': 'test/e2e/cli/maintain-guards.test.ts',
   'restore-etcd.md': 'test/release/nodes/kubeadm.test.ts',
-  'run-your-image.md': 'test/cluster/containers/guide.test.ts',
-  'warm-containers.md': 'test/release/containers/pools.test.ts',
+  'run-your-image.md: Test the image in a temporary cluster': 'test/cluster/containers/guide.test.ts',
+  'run-your-image.md: Keep clusters warm': 'test/release/containers/pools.test.ts',
   'move-from-kind.md': 'test/release/containers/kubernetes.test.ts',
   'drill.md': 'test/release/containers/drill.test.ts',
-  'local-registry.md': 'test/release/containers/machine.test.ts',
+  'run-your-image.md: Deploy from a local registry': 'test/release/containers/machine.test.ts',
   'k3s-pools.md': 'test/cluster/backends/k3s/lease.test.ts',
   'cluster-api.md': 'test/release/capi/namespaces.test.ts',
   'cluster-api-machines.md': 'test/release/capi/machines.test.ts',
@@ -244,7 +244,8 @@ test('a guide that starts or purges Kobe is a tutorial, which cannot reach the s
   const setUp = `unset KOBE_ENDPOINT KOBE_TARGET KOBE_TOKEN\nexport KOBE_STATE_DIR=${TUTORIAL_STATE}\n`
   // Starting the reader's own Kobe is the task of a restore.
   for (const page of pages('README.md', 'docs/guides/*.md').filter((one) => !one.endsWith('back-up-and-restore.md'))) {
-    const text = readFromRoot(page)
+    // A step of a workflow runs on a CI runner, where the reader has no Kobe to lose.
+    const text = readFromRoot(page).replace(/^ +- run: .*/gm, '')
     for (const start of text.match(START) ?? []) {
       expect(text, page).toContain(setUp + start)
       expect(start, page).toContain('--http-port 0 --https-port 0')

@@ -18,14 +18,9 @@ export const RUN_IN_ORDER = [
     'ci-jobs',
     'debug-a-failed-job',
     'access',
-    'ssh-keys',
     'verified-destroy',
-    'change-node-settings',
+    'operate-a-cluster',
     'rotate-nodes',
-    'freeze-a-cluster',
-    'upgrade-a-cluster',
-    'scale-a-cluster',
-
     'hooks',
     'automatic-mode',
     'keep-services-up',
@@ -37,6 +32,8 @@ export const RUN_IN_ORDER = [
 export interface Block {
   /** The nearest heading of the second level above the block. */
   readonly heading: string
+  /** The nearest heading of the third level between that heading and the block. */
+  readonly subheading?: string
   /** Commands have none, or `sh`. Output and manifests have another. */
   readonly language: string
   readonly lines: readonly string[]
@@ -48,17 +45,24 @@ export interface Block {
 
 export const readFromRoot = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
+type Headings = Pick<Block, 'heading' | 'subheading'>
+
+function headingsAfter(line: string, before: Headings): Headings {
+  if (line.startsWith('## ')) return { heading: line.slice(3) }
+  return line.startsWith('### ') ? { ...before, subheading: line.slice(4) } : before
+}
+
 export function blocksOf(page: string): Block[] {
   const blocks: Block[] = []
-  let heading = ''
+  let headings: Headings = { heading: '' }
   let lines: string[] | undefined
   for (const line of readFromRoot(page).split('\n')) {
     if (line.startsWith('```')) {
       lines = lines === undefined ? [] : undefined
       const [, language = '', file] = /^```(\w*)(?: title="(.*)")?/.exec(line)!
-      if (lines !== undefined) blocks.push({ heading, language, lines, file })
+      if (lines !== undefined) blocks.push({ ...headings, language, lines, file })
     } else if (lines !== undefined) lines.push(line)
-    else if (line.startsWith('## ')) heading = line.slice(3)
+    else headings = headingsAfter(line, headings)
   }
   return blocks.map((block, index) => {
     const next = blocks[index + 1]
@@ -68,6 +72,12 @@ export function blocksOf(page: string): Block[] {
 }
 
 export const isCommands = ({ language, file }: Block): boolean => ['', 'sh'].includes(language) && file === undefined
+
+/** The blocks under one heading of the second level. A heading without blocks is an error, so that a renamed one cannot empty a test. */
+export function sectionOf(page: string, heading: string): Block[] {
+  const blocks = blocksOf(page).filter((block) => block.heading === heading)
+  return blocks.length > 0 ? blocks : assert.fail(`${page} has no blocks under "${heading}"`)
+}
 
 /** The blocks of commands of a page, without those of a section that another test runs. */
 export const commandsOutside = (page: string, heading: string): Block[] =>
@@ -112,11 +122,10 @@ export function expectPrinted({ output }: Pick<Block, 'output'>, printed: string
 export const commandsIn = ({ lines }: Block): string[] =>
   lines.map((line) => line.replace(/\s+#.*$/, '').trim()).filter((line) => line !== '')
 
-/** The YAML under a heading of the CI guide, or of its reference. */
+/** The YAML under a heading of the CI guide. */
 export const pipelineOf = (heading: string) =>
   parse(
-    ['docs/guides/ci-jobs.md', 'docs/reference/ci.md']
-      .flatMap(blocksOf)
+    blocksOf('docs/guides/ci-jobs.md')
       .find((block) => block.heading === heading && block.language === 'yaml')!
       .lines.join('\n'),
   )
