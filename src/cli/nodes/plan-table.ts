@@ -30,8 +30,10 @@ export function printPlan(context: CommandContext, plan: RolloutPlan, subject?: 
     if (text) output.say(label.padEnd(LABEL_WIDTH), text, ALARMS.includes(label) ? 'busy' : 'plain')
 }
 
-function describeNoBatches({ leftOut, settingsChanges }: RolloutPlan): string {
+function describeNoBatches({ leftOut, settingsChanges, notes }: RolloutPlan): string {
   if (leftOut.length > 0) return 'No node can be rolled: see LEFT OUT below.'
+  if (notes.some(({ reason }) => reason === 'PreflightFailed'))
+    return 'No node is left to roll, but the run would wait before it ends: see the warnings below.'
   return settingsChanges
     ? `No node changes, but the stored settings do: ${settingsChanges.join('; ')}.`
     : 'Nothing to roll.'

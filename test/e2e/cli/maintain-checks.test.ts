@@ -72,6 +72,24 @@ describe.concurrent('the checks of kobe node maintain', { timeout: 300_000 }, ()
     await expectEnd(world.maintain("--resume --next-if 'sleep 20'"), 9, 'ended at --ask-timeout')
   })
 
+  test('a dry run of a resume says that the run would wait for them, also if no node is left', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.write('check', CHECK)
+    world.script('worker-1', 'echo HEALTH_WARN >ceph.red')
+    const options =
+      "--node worker-1 --healthy-if './check p99' --next-if './check ceph' --soak 1s --recovery-timeout 2s"
+    await expectEnd(world.maintain(`--scheduled ${options}`), 9, 'HEALTH_WARN')
+    world.write('p99.red', 'p99 is 937ms')
+    for (const mode of ['--scheduled', '--resume']) {
+      const dryRun = world.maintain(`${mode} ${options} --dry-run`)
+      const output = await expectEnd(dryRun, 0, 'the run would wait before it ends', 'p99 is 937ms', 'HEALTH_WARN')
+      expect(output).not.toContain('Nothing to roll')
+    }
+    for (const file of ['p99.red', 'ceph.red']) world.write(file, '')
+    const output = await expectEnd(world.maintain(`--scheduled ${options} --dry-run`), 0, 'the run is unfinished')
+    expect([output.includes('would wait before it ends'), world.ran()]).toEqual([false, ['worker-1']])
+  })
+
   test('a resume without them says that it judged by readiness alone', async () => {
     await using world = await startMaintainWorld(cli)
     world.write('check', CHECK)

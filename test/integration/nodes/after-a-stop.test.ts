@@ -155,3 +155,18 @@ test('through the CloudStack API, a long job fails the operation after nodeTimeo
   }
   expect(await afterStop(hazard, 'scale', async (status) => status)).toEqual([])
 })
+
+test('the plan of a resume with no node left says what the run would wait for', async () => {
+  const hazard = { ...HAZARDS['targets are cordoned'], chosen: 1, bystanders: 1, apps: [deployment('web', 2)] }
+  const findings = await afterStop(hazard, 'replace', async (_stopped, cell, world) => {
+    const resumed = await WAYS.replace.run(world, cell, hazard)
+    expect([resumed.phase, resumed.plan?.batches]).toEqual(['Failed', []])
+    expect(resumed.plan?.notes).toContainEqual({
+      reason: 'PreflightFailed',
+      level: 'Warning',
+      message: expect.stringMatching(/^before the end: worker-1 has no replacement yet/),
+    })
+    return resumed
+  })
+  expect(findings).toEqual([])
+})

@@ -6,10 +6,12 @@ import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { ownerName } from '../../drain/pod.ts'
 import type { Note } from '../../plan.ts'
+import { replacementProblem } from '../batches/replacements.ts'
 import { jobCheckNotes } from '../limits/foreseen-health.ts'
 import { labelsAtRisk } from '../limits/successor-labels.ts'
 import type { ClusterNode, ManagedClusterObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
+import { problemsAtEnd } from '../run/plan-next.ts'
 import { freezesOf } from '../run/wait.ts'
 import type { PlannedBatch } from '../state/cluster-insight.ts'
 import { hooksOf } from '../state/hooks.ts'
@@ -50,6 +52,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...batches.flatMap(({ nodes, waitsFor }) =>
       waitsFor.map((what) => note(NodeReason.PreflightFailed, `before ${nodes[0]?.name}: ${what}`, 'Warning')),
     ),
+    ...(batches.length === 0 ? endNotes(facts) : []),
     ...(facts.profile.launchesMachines
       ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
       : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
@@ -60,6 +63,17 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
     }),
   ]
+}
+
+/** Returns a warning for each thing that an earlier run has left open, and that holds a run with no node left to change. */
+function endNotes(facts: RunFacts): Note[] {
+  const { profile, observed } = facts
+  if (!profile.rollsGroups || !observed.nodesKnown || !observed.machinesKnown) return []
+  // A resumed retirement counts its earlier nodes as done, and so waits for their replacements. A plan has no such count.
+  const problems = [...problemsAtEnd(facts), (observed.retired?.length && replacementProblem(facts)) || []].flat()
+  return [...new Set(problems.map(({ message }) => message))].map((what) =>
+    note(NodeReason.PreflightFailed, `before the end: ${what}`, 'Warning'),
+  )
 }
 
 function controlPlaneNotes({ observed }: RunFacts): Note[] {

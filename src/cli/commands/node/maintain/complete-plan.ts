@@ -104,6 +104,20 @@ export function withLateReboots(plan: RolloutPlan, stored: StoredRun | undefined
   return { ...plan, notes: [...plan.notes, note(reason, message, 'Warning')] }
 }
 
+/**
+ * Adds to the dry run of a resume what the planner cannot know, because it assumes that the user's checks pass. A resume
+ * is not refused for a failing check, but waits for it. `failures` describes the checks that fail now.
+ */
+export function withResumeOutlook(plan: RolloutPlan, failures: string): RolloutPlan {
+  const wait = `a check fails now, so the run would wait for it, and fail unless it passes in time; only nodes that it takes again do not wait: ${failures}`
+  const end = 'the run is unfinished: without --dry-run, Kobe would judge the cluster once more, and then end the run'
+  const notes = [
+    ...(failures === '' ? [] : [note(NodeReason.PreflightFailed, wait, 'Warning')]),
+    ...(plan.totalNodes === 0 ? [note(NodeReason.Resumed, end)] : []),
+  ]
+  return { ...plan, notes: [...plan.notes, ...notes] }
+}
+
 export function completePlan(planned: Planned): RolloutPlan {
   const { plan } = planned
   const [refused] = REFUSALS.flatMap((check) => check(planned) ?? [])

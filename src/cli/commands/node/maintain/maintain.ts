@@ -35,7 +35,7 @@ import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
 import { type ClusterChoice, clusterChoice } from '../kubeconfig-options.ts'
 import { abortRun } from './abort.ts'
 import { askOnlyIf, requirePlaysFor, warnOfShellSyntax } from './ask-nodes.ts'
-import { completePlan, plannedNodes, withLateReboots } from './complete-plan.ts'
+import { completePlan, plannedNodes, withLateReboots, withResumeOutlook } from './complete-plan.ts'
 import { endRun, requireNoneLeftOut } from './end-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
@@ -183,7 +183,7 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
     const { plan: planned, skipped } = await makePlan({ ...session, runner, store }, nodes)
     const plan = record.options.reboots ? planned : withLateReboots(planned, stored, nodes)
     request.requireRunnable?.(plan)
-    await showPlan(session, runner, { plan, skipped }, record)
+    await showPlan(session, runner, { plan: await planToShow(request, plan, checks), skipped }, record)
     warnWithoutPlaceholder(session)
     if (needsHealthyService(request, plan)) await checks.requireHealthyService()
     if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused
@@ -203,6 +203,11 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
  */
 const needsHealthyService = ({ mode }: Session['request'], { refused, totalNodes }: RolloutPlan): boolean =>
   mode === 'start' && refused === undefined && totalNodes > 0
+
+async function planToShow(request: MaintainRequest, plan: RolloutPlan, checks: RunChecks): Promise<RolloutPlan> {
+  const previewsResume = request.isDryRun && request.mode === 'resume' && plan.refused === undefined
+  return previewsResume ? withResumeOutlook(plan, await checks.failuresNow()) : plan
+}
 
 const chosenNodes = (plan: RolloutPlan): string[] => [...plannedNodes(plan), ...plan.leftOut.map(({ node }) => node)]
 

@@ -79,6 +79,11 @@ export class RunChecks implements RunnerChecks {
       )
   }
 
+  /** Runs each check that judges the whole cluster once. Returns what has failed, or '' if all of them pass. */
+  failuresNow(): Promise<string> {
+    return this.#failuresOf((check) => !judgesOneNode(check), undefined)
+  }
+
   /**
    * Runs the per-node checks once on a node that has not been changed yet. A check that already fails there would later
    * put the blame on the change of the first node.
