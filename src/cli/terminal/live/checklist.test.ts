@@ -140,6 +140,25 @@ test('a warning is printed unless the status has its reason, also without a furt
   await presenter.done(undefined)
 })
 
+test.each([
+  ['lifted', false, { phase: 'Running' }, 0],
+  ['lifted', true, { phase: 'Running' }, 0],
+  ['over', false, { phase: 'Succeeded', ended: true }, 0],
+  ['in force', true, { phase: 'Frozen' }, 1],
+])(
+  'the replayed warning of a freeze that is %s is printed only while it holds (quiet: %s)',
+  async (_, quiet, state, count) => {
+    const lines: string[] = []
+    const output = { say: (_label: string, text: string) => lines.push(text) }
+    const presenter = createPresenter({ format: 'text', quiet, output } as never, { footer: '' })
+    const message = 'frozen: a: no room. To continue, add a node, then run `kobe node unfreeze demo`'
+    presenter.note({ level: 'Warning', reason: 'NoRoom', message })
+    presenter.operation(operation(0, [], state as never) as never)
+    await presenter.done(undefined)
+    expect(lines.filter((line) => line === message)).toHaveLength(count)
+  },
+)
+
 test('a terminal keeps what a node waits for when the viewer leaves', async () => {
   const lines: string[] = []
   const output = { say: (label: string, text: string) => lines.push(label + text), live: () => undefined }

@@ -26,15 +26,23 @@ interface Shown extends Omit<TurnWords, 'isWide'> {
   readonly footer: string
   /** The warnings that were already printed with the plan, and are not repeated. */
   readonly forecast?: readonly OperationNote[] | undefined
+  /** Returns the operation's latest status if `--quiet` keeps that from the display. */
+  readonly unshown?: () => OperationView | undefined
 }
 
 export function createPresenter(context: CommandContext, shown: Shown): Presenter {
   const { format } = context
   if (context.quiet) {
-    const presenter = createPresenter({ ...context, quiet: false, terminal: undefined }, shown)
+    let last: OperationView | undefined
+    const presenter = createPresenter(
+      { ...context, quiet: false, terminal: undefined },
+      { ...shown, unshown: () => last },
+    )
     return {
       ...presenter,
-      operation: () => undefined,
+      operation(operation) {
+        last = operation
+      },
       note: (note) => (note.level === 'Warning' ? presenter.note(note) : undefined),
     }
   }
@@ -82,9 +90,16 @@ function createWarnings(forecast: readonly OperationNote[]) {
   }
 }
 
+/**
+ * Returns true if the note is about a freeze that is over. The server sends all earlier notes to a new viewer, who
+ * would otherwise be told to unfreeze an operation that is running.
+ */
+const isLiftedFreeze = ({ message }: OperationNote, operation: OperationView | undefined): boolean =>
+  holdKind({ message }) === 'Frozen' && operation !== undefined && operation.phase !== 'Frozen'
+
 function textPresenter(
   { output, format, terminal }: CommandContext,
-  { footer, forecast = [], ...words }: Shown,
+  { footer, forecast = [], unshown, ...words }: Shown,
 ): Presenter {
   const isWide = format === 'wide'
   const checklist = new Checklist({ ...words, isWide })
@@ -99,8 +114,8 @@ function textPresenter(
   function update(isLast = false): void {
     const now = Date.now()
     const current = operation
-    for (const { message } of warnings.due(current, now, isLast))
-      print({ label: 'warning: ', text: message, tone: 'busy' })
+    for (const note of warnings.due(current, now, isLast))
+      if (!isLiftedFreeze(note, current ?? unshown?.())) print({ label: 'warning: ', text: note.message, tone: 'busy' })
     if (current === undefined) return
     newDeletions(current, deleted).forEach(print)
     checklist.push(current, now).forEach(print)
