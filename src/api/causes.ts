@@ -161,8 +161,16 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
   },
 }
 
-/** Returns the remedy for a reason code, or undefined if this file has none for that code and driver. */
-export function remedyFor(reason: string | undefined, driver: Driver = 'operator'): string | undefined {
+/**
+ * The words with which a message says that a drain cannot end because its node is down. Such a failure keeps its
+ * released reason code, so only the message tells it from a drain that a pod blocks.
+ */
+export const HOLDS_THE_DRAIN = 'which holds the drain'
+
+/** Returns the remedy for a reason code and its message, or undefined if this file has none for that code and driver. */
+export function remedyFor(reason: string | undefined, driver: Driver = 'operator', message = ''): string | undefined {
+  if (reason === NodeReason.DrainFailed && message.includes(HOLDS_THE_DRAIN))
+    return 'bring back the node that is down, because its pods cannot leave it until then'
   if (driver === 'retire')
     return Object.hasOwn(RETIREMENT_REMEDIES, reason ?? '')
       ? RETIREMENT_REMEDIES[reason ?? '']

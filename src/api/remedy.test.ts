@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withoutCodes } from './causes.ts'
+import { HOLDS_THE_DRAIN, withoutCodes } from './causes.ts'
 import { type RemedySubject, remedyOf, remedyText } from './remedy.ts'
 
 const failed = (more: Partial<RemedySubject>): RemedySubject => ({
@@ -37,6 +37,11 @@ test('a remedy says what to repair, and then what to run', () => {
   expect(remedyText(failed({}))).toBe(
     'remove what keeps the pods on the node, then run `kobe node rollout prod --resume`',
   )
+})
+
+test.each(['Failed', 'Frozen'])('the remedy of a %s drain is about the node if that is down', (phase) => {
+  const message = `w1: w1 has been unreachable, ${HOLDS_THE_DRAIN} of default/db-0`
+  expect(remedyText(failed({ phase, message }))).toMatch(/^bring back the node that is down/)
 })
 
 test('the reason code goes only where it begins a sentence', () => {

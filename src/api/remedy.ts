@@ -21,6 +21,7 @@ export interface RemedySubject
   readonly cluster: string
   readonly phase: string
   readonly reason?: string | undefined
+  readonly message?: string | undefined
   readonly refused?: boolean | undefined
   readonly cancelRequested?: boolean | undefined
   readonly result?: Pick<OperationResult, 'formerSettings'> | undefined
@@ -37,12 +38,12 @@ interface Remedy {
 
 /** Returns the remedy for a refused, frozen or failed operation, or undefined if nobody needs to act. */
 export function remedyOf(operation: RemedySubject): Remedy | undefined {
-  const { cluster, phase, reason, refused, cancelRequested } = operation
+  const { cluster, phase, reason, message, refused, cancelRequested } = operation
   if (refused) return { advice: 'correct what the message names, and repeat the request' }
-  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFreeze(cluster, reason)
+  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFreeze(cluster, reason, message)
   // A scale-down has made no change that could be corrected.
   const isSuspectTarget = operation.type === 'Scale' && reason === NodeReason.NodeSuspect
-  const advice = isSuspectTarget ? 'repair and uncordon the suspect node, or replace it' : adviceFor(reason)
+  const advice = isSuspectTarget ? 'repair and uncordon the suspect node, or replace it' : adviceFor(reason, message)
   const waysBack = operation.result?.formerSettings?.map((settings) => wayBack(cluster, settings))
   return phase === 'Failed' ? { advice, command: resumeCommand(operation), ...(waysBack && { waysBack }) } : undefined
 }
@@ -53,12 +54,17 @@ function wayBack(cluster: string, { group, offering, rootDiskSizeGB, affinityGro
   return `kobe node rollout ${cluster} ${words.join(' ')}`
 }
 
-export const remedyOfFreeze = (cluster: string, reason: string | undefined): Required<Omit<Remedy, 'waysBack'>> => ({
-  advice: adviceFor(reason),
+export const remedyOfFreeze = (
+  cluster: string,
+  reason: string | undefined,
+  message?: string,
+): Required<Omit<Remedy, 'waysBack'>> => ({
+  advice: adviceFor(reason, message),
   command: `kobe node unfreeze ${cluster}`,
 })
 
-const adviceFor = (reason: string | undefined): string => remedyFor(reason) ?? 'fix the cause'
+const adviceFor = (reason: string | undefined, message: string | undefined): string =>
+  remedyFor(reason, 'operator', message) ?? 'fix the cause'
 
 const describeWaysBack = (commands: readonly string[]): string =>
   `return to the former settings with ${commands.map((command) => `\`${command}\``).join(' and ')}`

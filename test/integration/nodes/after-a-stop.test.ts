@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
+import { remedyFor } from '../../../src/api/causes.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
@@ -154,6 +155,25 @@ test('through the CloudStack API, a long job fails the operation after nodeTimeo
     expects: () => ({ ends: 'stops', spares: ['worker-1'], givesBack: true, names: [/job-\S+ must finish first/] }),
   }
   expect(await afterStop(hazard, 'scale', async (status) => status)).toEqual([])
+})
+
+describe.each([
+  ['the drain', '30s'],
+  ['the node', '10m'],
+])('when a node that is off uses up the time of %s', (_limit, drainTimeout) => {
+  const hazard = { ...HAZARDS['a node of the pool is unreachable'], settings: { drainTimeout } }
+
+  test.each(['maintain', 'rollout', 'rotate', 'retire'] as const)('%s blames the node, and no budget', async (way) => {
+    const findings = await afterStop(hazard, way, async (stopped) => {
+      const { message, conditions } = stopped
+      const { reason } = conditions.find(({ type }: Stored) => type === 'Ready')
+      expect(message).toMatch(/worker-1 has been unreachable .*default\/db-0: bring it back, or .* --node/)
+      expect(message).not.toContain('budget')
+      expect(remedyFor(reason, 'operator', message)).toContain('bring back the node that is down')
+      return stopped
+    })
+    expect(findings).toEqual([])
+  })
 })
 
 test('the plan of a resume with no node left says what the run would wait for', async () => {

@@ -5,6 +5,7 @@
 
 import type { CoreCondition } from '../../../api/builtin/common.ts'
 import { isFinished } from '../../../api/builtin/pod.ts'
+import { HOLDS_THE_DRAIN } from '../../../api/causes.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { occupiesNode } from '../../drain/filters.ts'
@@ -53,11 +54,15 @@ export const whySetAside = (facts: RunFacts, member: ClusterNode): string | unde
 
 export const isSetAside = (facts: RunFacts, member: ClusterNode): boolean => whySetAside(facts, member) !== undefined
 
-/** Returns what to add to the failure of a drain if its node is down, which is then the real cause, or '' if it is up. */
-export function describeIfDown(facts: RunFacts, member: ClusterNode): string {
-  if (member.node?.ready !== false) return ''
+/**
+ * Returns why a drain does not end if its node is down, or undefined if it is up. This replaces the drain's own message,
+ * which would blame the budgets that the node's unready pods use up.
+ */
+export function describeIfDown(facts: RunFacts, member: ClusterNode): string | undefined {
+  if (member.node?.ready !== false) return undefined
   const way = facts.profile.changesVersion
     ? 'bring it back'
     : 'bring it back, or once its machine is off, name it with --node in a new run'
-  return `${member.name} ${describeState(member)}: ${way}; `
+  const pods = someOf(podsLeftOn(facts, member))
+  return `${member.name} ${describeState(member)}, ${HOLDS_THE_DRAIN}${pods && ` of ${pods}`}: ${way}`
 }

@@ -54,7 +54,7 @@ export function planAutoFreeze(
   if (cleanup !== undefined && facts.now < showAt) return { ...cleanup, ...freezing }
   const step = holding('Frozen', { reason, message: freeze.message })
   // The remedy is added only to the note, which becomes an Event and is read on its own. Clients add it to the status message themselves.
-  const remedy = describeRemedy(remedyOfFreeze(cluster.metadata.name, reason))
+  const remedy = describeRemedy(remedyOfFreeze(cluster.metadata.name, reason, freeze.message))
   const notes = [note(reason, `${step.message}. To continue, ${remedy}`, 'Warning')]
   return { ...cleanup, ...step, notes, phase: OperationPhase.Frozen }
 }

@@ -84,7 +84,7 @@ export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | unde
       return afterDrain(facts, member)
     case 'Failed':
       if (isCancelled(facts.observed)) return abandon(drain)
-      return failStep(NodeReason.DrainFailed, `${describeIfDown(facts, member)}drain: ${detailsOf(drain)}`)
+      return failStep(NodeReason.DrainFailed, describeIfDown(facts, member) ?? `drain: ${detailsOf(drain)}`)
     case 'Skipped':
       return skip(`drain: ${detailsOf(drain)}`)
     default: {

@@ -146,7 +146,7 @@ export async function endRun(run: Run, ended: OperationView | undefined, request
   } catch (error) {
     throw isKubeError(error) ? lostError(run, error.message) : error
   } finally {
-    const remedy = result && ended?.phase === 'Failed' ? remedyOfRun(run, result, ended.reason) : undefined
+    const remedy = result && ended?.phase === 'Failed' ? remedyOfRun(run, result, ended) : undefined
     await writeReport(run, requestedBy, result, remedy)
   }
   printRunResult(run, result, ended)
@@ -172,12 +172,13 @@ function repairOf(
   return patched.length > 0 || isLateFailure ? wayOut(request, record, patched) : undefined
 }
 
-function remedyOfRun(run: Run, result: RunResult, reason: string | undefined): string {
+function remedyOfRun(run: Run, result: RunResult, ended: OperationView | undefined): string {
   const { request } = run
+  const { reason, message } = ended ?? {}
   const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(run, result)
   if (reason === NodeReason.OldPoolGrows) return remedyFor(reason, request.verb) ?? goOn()
   const next = result.resumable ? goOn() : 'start a new run, because no node was drained'
-  return [remedyFor(reason, request.verb), next].filter(Boolean).join('; then ')
+  return [remedyFor(reason, request.verb, message), next].filter(Boolean).join('; then ')
 }
 
 function judge(run: Run, result: RunResult, ended: OperationView | undefined): ExitCode {
@@ -193,7 +194,7 @@ function judge(run: Run, result: RunResult, ended: OperationView | undefined): E
     )
     return EXIT.ok
   }
-  const fix = remedyOfRun(run, result, reason)
+  const fix = remedyOfRun(run, result, ended)
   const code = result.resumable ? 'UnfinishedRun' : undefined
   if (phase !== 'Cancelled')
     throw new UserError('the run has failed', {
