@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import type { NodeSpec } from '../../../src/embedded-kubernetes/simulation/node-spec.ts'
 import { onePerNode } from '../../explore/clusters/full-nodes.ts'
@@ -83,6 +84,24 @@ test.each([
     expect(retired(world)).toEqual(['worker-1'])
   }),
 )
+
+test('a new node whose DaemonSet pod fails is named as open to pods, until somebody cordons it', () =>
+  inRetireWorld([WEB, AGENT], async (world) => {
+    world.api.listeners.push(({ object: { kind, metadata, spec } }) => {
+      const isNewAgent = kind === 'Pod' && metadata.labels?.app === 'agent' && spec.nodeName === 'new-1'
+      if (!isNewAgent || metadata.annotations?.[NODE_ANNOTATIONS.neverReady]) return
+      const annotations = { [NODE_ANNOTATIONS.neverReady]: 'true' }
+      queueMicrotask(() => world.api.patch(PODS, metadata, { metadata: { annotations } }))
+    })
+    const { message } = await world.retire({ replaces: true, command: scalingGroup(world) })
+    expect(message).toContain('DaemonSet default/agent is not Ready on the new node new-1')
+    expect(message).toMatch(/Needs attention: new-1: it takes pods .*`kubectl cordon new-1`/)
+    expect([retired(world), world.cordoned()]).toEqual([['worker-1'], []])
+    world.api.patch(NODES, { name: 'new-1' }, { spec: { unschedulable: true } })
+    const resumed = await world.retire({ replaces: true, command: scalingGroup(world) })
+    expect([resumed.phase, retired(world)]).toEqual(['Failed', ['worker-1']])
+    expect(resumed.message).not.toContain('it takes pods')
+  }))
 
 test('without a replacement the run stops, and each resume waits again', () =>
   inRetireWorld([WEB], async (world) => {

@@ -23,21 +23,40 @@ const cordonedReplacements = (facts: RunFacts): string[] =>
     .filter((member) => isCordonedReplacement(facts.observed, member) && !isWork(facts, member))
     .map(({ name }) => `the new node ${name} is cordoned: uncordon it, or terminate its machine`)
 
-/**
- * Describes the retired nodes that have no replacement yet, or else the DaemonSets that are not Ready on a new node.
- * DaemonSets that were already unready on the last retired node do not count.
- */
+/** Describes the retired nodes that have no replacement yet, or else the DaemonSets that are not Ready on a new node. */
 function awaitedReplacements(facts: RunFacts): string[] {
-  const { retired = [], scheduling } = facts.observed
-  const awaited = retired.flatMap(({ name, awaitsReplacement: why }) =>
+  const awaited = (facts.observed.retired ?? []).flatMap(({ name, awaitsReplacement: why }) =>
     why === undefined ? [] : `${name} has no replacement yet: ${why}`,
   )
-  if (awaited.length > 0 || scheduling === undefined) return awaited
+  if (awaited.length > 0) return awaited
+  return nodesLackingDaemons(facts).flatMap(({ node, sets }) =>
+    sets.map((name) => `DaemonSet ${name} is not Ready on the new node ${node}`),
+  )
+}
+
+/** Returns the new nodes on which DaemonSets are not Ready. DaemonSets that were already unready on the last retired node do not count. */
+function nodesLackingDaemons(facts: RunFacts): { node: string; sets: string[] }[] {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined) return []
   const { sets = [], nodes = [] } = (facts.requires.readyPods && facts.lock.daemons) || {}
   const names = awaitedDaemonSets(facts)
     .filter(({ metadata: { uid } }) => sets.includes(uid) && !nodes.at(-1)?.unready?.includes(uid))
     .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)
-  return [...targetNodes(facts)].flatMap((node) =>
-    missingDaemons(scheduling, node, names).map((name) => `DaemonSet ${name} is not Ready on the new node ${node}`),
-  )
+  return [...targetNodes(facts)]
+    .map((node) => ({ node, sets: missingDaemons(scheduling, node, names) }))
+    .filter((one) => one.sets.length > 0)
+}
+
+/**
+ * Describes the new nodes that take pods although a DaemonSet is not Ready on them. No operation cordons a node for a
+ * DaemonSet, so the user has to learn that pods can still land there.
+ */
+export function describeOpenReplacements(facts: RunFacts): string[] {
+  if (facts.profile.fate !== 'Replaced' || facts.profile.launchesMachines) return []
+  return nodesLackingDaemons(facts).flatMap(({ node, sets }) => {
+    const { ready, cordon } = facts.byName.get(node)?.node ?? {}
+    return ready && cordon === 'none'
+      ? `${node}: it takes pods without a Ready pod of DaemonSet ${someOf(sets)}: run \`kubectl cordon ${node}\` to keep them off, and uncordon it once it is repaired`
+      : []
+  })
 }

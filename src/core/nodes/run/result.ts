@@ -18,6 +18,7 @@ import { findWorkload, nameWithKind } from '../availability/workloads.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
 import { unreadyHint } from '../batches/preflight.ts'
+import { describeOpenReplacements } from '../batches/replacements.ts'
 import { describeGaps, namesOfOngoingGaps } from '../gaps/report-gaps.ts'
 import type { LeftOut } from '../limits/left-out.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
@@ -177,6 +178,7 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
     ...list('Needs attention', [
       ...(facts.profile.driver === 'CommandLine' ? [] : leftBehind(facts)),
       ...excludedNodes(facts),
+      ...(outcome.phase === 'Succeeded' ? [] : describeOpenReplacements(facts)),
       ...(outcome.phase === 'Cancelled' ? describeUnsoundNodes(facts) : []),
       ...refusedWrites(facts, outcome),
     ]),
