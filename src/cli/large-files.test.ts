@@ -38,6 +38,20 @@ test.each([
   expect(stderr).toMatch(new RegExp(`in.yaml.* than the limit of ${limit}\n`))
 })
 
+test('diff prints a warning once, as such, after the notes', async () => {
+  const pool = {
+    name: 'ci',
+    rolls: false,
+    changes: [],
+    idle: 0,
+    leased: 0,
+    notes: ['a typo', 'new'],
+    warnings: ['a typo'],
+  }
+  bench.answers[DIFF] = json(200, { pools: [pool] })
+  expect((await diff(POOL)).stdout).toBe('Pool ci would not roll.\n  Note      new\n  Warning   a typo\n')
+})
+
 test('diff finds a small pool among 20 MiB of other documents', async () => {
   const others = `---\nkind: ConfigMap\ndata:\n  a: |\n    ---\n    ${'x'.repeat(1024)}\n`.repeat(10_240)
   const text = `${others}---\n# Source: ClusterPool.yaml\n...\n%YAML 1.2\n---\n${POOL}${others}`

@@ -3000,6 +3000,12 @@ export interface Operations {
          */
         notes: string[]
         /**
+         * Those of the notes that report a probable mistake, such as a setting without effect.
+         *
+         * Items: A sentence.
+         */
+        warnings?: string[]
+        /**
          * Why no member could be made from the template.
          */
         problem?: string

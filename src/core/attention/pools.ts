@@ -18,6 +18,7 @@ import {
   stallOf,
   undoCommand,
 } from '../pool/revisions/history.ts'
+import { ignoredWindows } from '../pool/schedule.ts'
 import { describeChanges, untouchedBy } from '../pool/spec-change.ts'
 import { type Attention, MAX_OBJECTS } from './entry.ts'
 
@@ -45,6 +46,7 @@ const LISTED_BY_MEMBER: ReadonlySet<string> = new Set([Reason.Quarantined, Reaso
  */
 export const poolAttention = (pool: ClusterPool, instances: () => readonly ClusterInstance[]): Attention[] => [
   ...notice(pool),
+  ...ignoredSchedule(pool),
   ...pinAndPause(pool),
   ...failingJobs(pool),
   ...(pool.status?.leased ? silentClusters(pool, instances()) : []),
@@ -76,6 +78,26 @@ function notice(pool: ClusterPool): Attention[] {
     reason === Reason.UpgradePaused
       ? { ...entry, severity: 'note', title: `The upgrade of pool ${name} is paused` }
       : entry,
+  ]
+}
+
+/**
+ * Reports the windows of a schedule that have no effect, unless the pool's notice does. A pool has only one notice, and
+ * a routine one, such as that all members are leased, would hide the very reason why the pool is too small.
+ */
+function ignoredSchedule({ metadata: { name }, spec, status }: ClusterPool): Attention[] {
+  const windows = ignoredWindows(spec)
+  const isNoticed = findCondition(status?.conditions, ConditionType.Notice)?.reason === Reason.SpecIgnored
+  if (windows.length === 0 || isNoticed) return []
+  return [
+    {
+      ...about(name, '/schedule'),
+      severity: 'warning',
+      title: `Pool ${name} does not follow all of its schedule`,
+      reason: Reason.SpecIgnored,
+      cause: windows.join('; '),
+      command: `kobe explain pool ${name}`,
+    },
   ]
 }
 

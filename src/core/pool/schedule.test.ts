@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { aPool, observedPool, scaling, T0 } from '../../../test/support/fixtures/builders.ts'
 import type { PoolSpec, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
+import { poolAttention } from '../attention/pools.ts'
 import { replay } from '../usage/replay.ts'
 import { planPool } from './plan-pool.ts'
 import { optionsInForce } from './resolve-options.ts'
@@ -38,6 +39,28 @@ describe('a schedule', () => {
       /schedule.0. has no effect: its time zone.*schedule.1..size is 5, but spec.maxClusters/,
     )
   })
+
+  test('with an unknown time zone gets a warning from a diff, which does not promise the window', () => {
+    const { notes, warnings } = previewEdit(
+      observed({ size: 2 }),
+      observed({ size: 2, schedule: [noon(5, 'Europe/Berln')] }),
+      T0,
+    )
+    expect(warnings).toEqual([expect.stringContaining('its time zone Europe/Berln is unknown')])
+    expect(notes).toEqual([expect.stringContaining('in Europe/Berln (no effect: unknown time zone)'), warnings?.[0]])
+  })
+
+  test.each(['SpecIgnored', 'AllLeased'])(
+    'with an unknown time zone needs attention once if the notice is %s',
+    (reason) => {
+      const spec = { size: 2, schedule: [noon(5, 'Europe/Berln')] }
+      const status = statusOf(spec)
+      const conditions = (status.conditions ?? []).map((one) => (one.type === 'Notice' ? { ...one, reason } : one))
+      expect(poolAttention(aPool(spec, { status: { ...status, conditions } }), () => [])).toMatchObject([
+        { severity: 'warning', reason: 'SpecIgnored', cause: expect.stringContaining('Europe/Berln') },
+      ])
+    },
+  )
 
   test('is shown by a diff, and rolls nothing', () => {
     expect(previewEdit(observed({ size: 2 }), observed({ size: 2, schedule: [noon(5)] }), T0)).toMatchObject({

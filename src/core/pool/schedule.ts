@@ -140,7 +140,7 @@ export const ignoredWindows = memoize((spec: PoolSpec): string[] =>
   (spec.schedule ?? []).flatMap((window, index) => {
     const field = `spec.schedule[${index}]`
     if (!hasKnownZone(window))
-      return `${field} has no effect: its time zone is unknown; use an IANA name such as Europe/Berlin`
+      return `${field} has no effect: its time zone ${window.timeZone} is unknown; use an IANA name such as Europe/Berlin`
     const { ceiling } = resolvePoolOptions(spec, 1, window.size)
     return window.size > ceiling
       ? `${field}.size is ${window.size}, but ${ceilingField(spec)} limits the pool to ${ceiling}`
@@ -152,7 +152,7 @@ export const ignoredWindows = memoize((spec: PoolSpec): string[] =>
 export function describeSchedule(spec: PoolSpec): string[] {
   const lines = (spec.schedule ?? []).map(({ size, days, start, end, timeZone = 'UTC' }) => {
     const when = days === undefined ? 'every day' : `on ${days.join(', ')}`
-    return `${size} ${when} from ${start} to ${end} in ${timeZone}`
+    return `${size} ${when} from ${start} to ${end} in ${timeZone}${isTimeZone(timeZone) ? '' : ' (no effect: unknown time zone)'}`
   })
   return lines.length === 0 ? [] : [...lines, `${unscheduledSize(spec)} at other times`]
 }

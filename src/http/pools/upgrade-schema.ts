@@ -123,6 +123,12 @@ export const PoolDiff = object(
           count('How long the idle members would take, if new ones start as fast as they did.'),
         ),
         notes: array('What else to know.', text('A sentence.')),
+        warnings: optional(
+          array(
+            'Those of the notes that report a probable mistake, such as a setting without effect.',
+            text('A sentence.'),
+          ),
+        ),
         problem: optional(text('Why no member could be made from the template.')),
       }),
     ),

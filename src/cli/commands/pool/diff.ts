@@ -85,11 +85,12 @@ async function readObjects({ cwd }: CommandContext, files: readonly string[]): P
 }
 
 function printPool(output: Output, pool: Answer<'diffPools'>['pools'][number]): void {
-  const { name, rolls, changes, idle, leased, estimateSeconds, notes } = pool
+  const { name, rolls, changes, idle, leased, estimateSeconds, notes, warnings = [] } = pool
   output.line(`Pool ${name} would ${rolls ? '' : 'not '}roll.`)
   for (const change of changes) output.wrap('  Change    ', change)
   const time = estimateSeconds === undefined ? '' : ` in about ${shortDuration(estimateSeconds * 1000)}`
   const later = leased === 0 ? '' : `, and ${leased} leased after use`
   if (rolls) output.wrap('  Replaces  ', `${plural(idle, 'idle member')}${time}${later}`)
-  for (const note of notes) output.wrap('  Note      ', note)
+  for (const note of notes) if (!warnings.includes(note)) output.wrap('  Note      ', note)
+  for (const warning of warnings) output.wrap('  Warning   ', warning, 'busy')
 }

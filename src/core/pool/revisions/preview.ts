@@ -26,6 +26,8 @@ interface EditPreview {
   readonly leased: number
   readonly estimateSeconds?: number
   readonly notes: string[]
+  /** Those of the notes that report a probable mistake in the manifest. */
+  readonly warnings?: string[]
   /** The reason why no member could be built from the edited template, if there is one. */
   readonly problem?: string
 }
@@ -39,9 +41,12 @@ export function previewEdit(before: PoolObserved | undefined, after: PoolObserve
   if (specHash.state !== 'known') return { ...NO_ROLL, problem: specHash.message }
   if (facts.unsupported.length > 0)
     return { ...NO_ROLL, problem: unsupportedMessage(pool.spec.backend.type, facts.unsupported) }
-  if (before === undefined)
-    return { ...NO_ROLL, notes: ['the pool is new', ...sizingNotes(undefined, facts), ...riskyDefaults(pool.spec)] }
-  return previewChange(before, facts, specHash)
+  const preview =
+    before === undefined
+      ? { ...NO_ROLL, notes: ['the pool is new', ...sizingNotes(undefined, facts), ...riskyDefaults(pool.spec)] }
+      : previewChange(before, facts, specHash)
+  const ignored = ignoredSettings(facts)?.message
+  return ignored !== undefined && preview.notes.includes(ignored) ? { ...preview, warnings: [ignored] } : preview
 }
 
 function previewChange(before: PoolObserved, facts: PoolFacts, specHash: KnownHash): EditPreview {
