@@ -53,10 +53,13 @@ const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options'
   program: programOf(request),
 })
 
-/** Returns a warning if `--scheduled` continues a run with another program, which may belong to another schedule. */
-export function otherProgramWarning(request: MaintainRequest, { record }: StoredRun): string | undefined {
-  const former = record?.options.program
-  if (former === undefined || former === programOf(request)) return undefined
+/** Returns the program with which `--scheduled` began the run, if the request has a different one, as another schedule would. */
+const otherProgram = (request: MaintainRequest, { record }: StoredRun): string | undefined =>
+  record?.options.program === programOf(request) ? undefined : record?.options.program
+
+export function otherProgramWarning(request: MaintainRequest, stored: StoredRun): string | undefined {
+  const former = otherProgram(request, stored)
+  if (former === undefined) return undefined
   return `this run began with ${former}, and continues with ${programOf(request)}, so the nodes that are left do not get ${former}; give each schedule selectors of its own`
 }
 
@@ -68,6 +71,10 @@ export function asScheduledResume(request: MaintainRequest, stored: StoredRun): 
   const record = readable(stored)
   if (!record.options.scheduled) refuseUnfinished(stored, 'that --scheduled did not begin')
   if (!sameStatus(request.selection, record.selection)) refuseUnfinished(stored, 'with other selectors')
+  const former = otherProgram(request, stored)
+  // The finished nodes would never get this program, and yet the run would succeed.
+  if (former !== undefined && finishedCount(record) > 0)
+    refuseUnfinished(stored, `whose finished nodes got ${former} and not ${programOf(request)}`)
   const options = omitUndefined<RunRecord['options']>({
     ...RUN_DEFAULTS,
     checks: record.options.checks,
