@@ -191,7 +191,7 @@ export const NodeReason = {
   CommandFailed: 'CommandFailed',
   /** A node rebooted after `kobe node maintain` had finished with it. */
   LateReboot: 'LateReboot',
-  /** A node became NotReady after `kobe node maintain` had finished with it, and has not reported a new boot ID. */
+  /** A node became NotReady after `kobe node maintain` had finished with it, and has not reported a new boot ID. As a warning: the evicted pods of a NotReady node may still run. */
   NodeUnreachable: 'NodeUnreachable',
   /** A node rebooted during `kobe node maintain` while the command was not working on it. */
   StrayReboot: 'StrayReboot',

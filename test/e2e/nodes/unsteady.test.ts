@@ -116,6 +116,42 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     await expectEnd(other, 0, 'and continues with true')
   })
 
+  test('--scheduled refuses another program once a node is finished', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-2', 'exit 1')
+    await expectEnd(world.maintain('--scheduled --soak 0s'), 9, 'the run has failed')
+    const other = (flags: string) => world.shell(`kobe node maintain --yes --settle-time 0s --soak 0s ${flags} -- true`)
+    await expectEnd(other('--scheduled'), 11, 'whose finished nodes got patch.sh and not true', '--resume')
+    await expectEnd(other('--scheduled --resume'), 0, '3 of 3 nodes done')
+  })
+
+  test('the advice for a node that stays down after its command leads on', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'hold')
+    const stopped = world.maintain('--soak 0s --node-timeout 20s')
+    await stopped.runsFor('worker-1')
+    await world.lose('worker-1')
+    world.release('worker-1')
+    const advice = ['bring worker-1 back', 'delete its Node and add --assume-done worker-1']
+    expect(await expectEnd(stopped, 9, ...advice)).not.toMatch(/--no-reboots|repair\.unreadyWorkers/)
+    await world.client.delete(NODES, { name: 'worker-1' })
+    await expectEnd(world.maintain('--resume --assume-done worker-1 --node-timeout 2m'), 0)
+    expect(world.ran()).toEqual(['worker-1', 'worker-2', 'worker-3'])
+  })
+
+  test('the advice for a node that is down and holds its drain leads on', async () => {
+    await using world = await startMaintainWorld(cli)
+    await world.lose('worker-1')
+    const budget = { name: 'web', namespace: 'default' }
+    const spec = { maxUnavailable: 0, selector: { matchLabels: { app: 'web' } } }
+    await world.client.create(DISRUPTION_BUDGETS, { metadata: budget, spec })
+    const flags = '--soak 0s --drain-timeout 5s --label kubernetes.io/hostname=worker-1'
+    await expectEnd(world.maintain(flags), 9, 'worker-1 has been unreachable', 'delete its Node and resume')
+    await world.client.delete(NODES, { name: 'worker-1' })
+    await expectEnd(world.maintain('--resume'), 0)
+    expect([world.ran(), await world.leftovers()]).toEqual([[], []])
+  })
+
   test('--order-by takes one value after another, as its plan says, and names an uncordon', async () => {
     await using world = await startMaintainWorld(cli, { workers: 5 })
     const patchNode = (name: string, body: object) => world.client.patch(NODES, { name }, { type: 'merge', body })

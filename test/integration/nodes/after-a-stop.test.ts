@@ -167,7 +167,10 @@ describe.each([
     const findings = await afterStop(hazard, way, async (stopped) => {
       const { message, conditions } = stopped
       const { reason } = conditions.find(({ type }: Stored) => type === 'Ready')
-      expect(message).toMatch(/worker-1 has been unreachable .*default\/db-0: bring it back, or .* --node/)
+      expect(message).toMatch(/worker-1 has been unreachable .*default\/db-0: bring it back, or /)
+      expect(message).toContain(
+        ['rollout', 'rotate'].includes(way) ? 'name it with --node' : 'delete its Node and resume',
+      )
       expect(message).not.toContain('budget')
       expect(remedyFor(reason, 'operator', message)).toContain('bring back the node that is down')
       return stopped

@@ -134,6 +134,12 @@ export async function startMaintainWorld(cli: string, { workers = 3, control = 0
       const { metadata } = await client.create(DEPLOYMENTS, workload(name, pod))
       await until(`${name} is Ready`, async () => (await client.get(DEPLOYMENTS, metadata)).status?.readyReplicas)
     },
+    /** Switches the node off, and marks it at once as the node lifecycle controller would after its grace period. */
+    async lose(name: string): Promise<void> {
+      await power(name, 'off')
+      const body = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }
+      await client.patch(NODES, { name }, { type: 'strategic', body }, { subresource: 'status' })
+    },
     reboot: (name: string) => power(name, 'off').then(() => power(name, 'on')),
     cordoned: async () =>
       (await client.list(NODES)).items.flatMap(({ metadata, spec }) => (spec?.unschedulable ? metadata.name : [])),

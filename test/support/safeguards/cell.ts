@@ -49,6 +49,7 @@ export class Cell {
   readonly harms: string[] = []
   /** Every message of the operation so far. */
   readonly messages = new Set<string>()
+  readonly warnings = new Set<string>()
   /** The user's health check, which a hazard may set before the operation begins. */
   check: Check | undefined
   readonly #trace: Trace | undefined

@@ -43,6 +43,8 @@ export interface Expectation {
   readonly reports?: readonly RegExp[]
   /** What one line of the plan must say, for each entry. Only the runs of the command line make a plan here. */
   readonly foretells?: readonly RegExp[]
+  /** What a warning must say during the run, however it ends. */
+  readonly warns?: readonly RegExp[]
   /** What no message may say, during the run or at its end. */
   readonly neverSays?: RegExp
 }

@@ -93,8 +93,8 @@ export class Judge {
   }
 
   #untruths(ending: Ending): string[] {
-    const { chosen, wentDown, messages } = this.#cell
-    const { ends, names = [], reports = [], foretells = [], neverSays } = this.#expected
+    const { chosen, wentDown, messages, warnings } = this.#cell
+    const { ends, names = [], reports = [], foretells = [], warns = [], neverSays } = this.#expected
     const result = stringsIn([ending.message, ending.result, ending.hold, ending.nodes])
     const unsaid = (patterns: readonly RegExp[], lines: readonly string[]): RegExp[] =>
       patterns.filter((pattern) => !lines.some((line) => pattern.test(line)))
@@ -108,6 +108,7 @@ export class Judge {
     return [
       ...(hasSucceeded(ending) ? ofSuccess : ofStop),
       ...unplanned.map((pattern) => `the plan does not say ${pattern}`),
+      ...unsaid(warns, [...warnings]).map((pattern) => `no warning says ${pattern}`),
       ...[...messages, ...result].filter((line) => neverSays?.test(line)).map((line) => `Kobe said "${line}"`),
     ]
   }

@@ -54,7 +54,11 @@ export const MACHINES = {
     bystanders: 1,
     apps: [statefulSet('db', 1, { script: { 'stop-delay': '20s' } })],
     begin: (cell) => cell.onEviction(() => queueMicrotask(() => cell.script(cell.node('worker-1'), { power: 'off' }))),
-    expects: (way) => (leavesMachine(way) ? IS_NOT_EMPTY : { ends: 'either' }),
+    expects(way) {
+      if (leavesMachine(way)) return IS_NOT_EMPTY
+      // Ending the machine ends its pods, but a patch or an upgrade may run beside them.
+      return { ends: 'either', warns: way.fate === 'returns' ? [/db-0 may still run there/] : [] }
+    },
   },
   'the other daemon pods fail during the drain': {
     chosen: 1,

@@ -43,6 +43,7 @@ export function runCell(hazard: Hazard, way: Way, trace?: Trace): Promise<Judgem
     async (world) => {
       world.api.patch(CONFIG_MAPS, MACHINES, { metadata: { annotations: { [CLOUD_ANNOTATIONS.startTime]: '2s' } } })
       const cell = new Cell(world, hazard, way, trace)
+      Object.assign(world.log, { warn: (_fields: object, message: string) => cell.warnings.add(message) })
       await install(cell, hazard)
       await hazard.begin?.(cell)
       const judge = new Judge(cell, hazard.apps, hazard.expects(way))

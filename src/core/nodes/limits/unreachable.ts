@@ -13,6 +13,7 @@ import { belongsToNode, podName } from '../../drain/pod.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
 import type { ClusterNode } from '../model.ts'
 import { isDue } from '../state/command.ts'
+import type { Profile } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
 const readyConditionOf = ({ node }: ClusterNode): CoreCondition | undefined =>
@@ -55,6 +56,24 @@ export const whySetAside = (facts: RunFacts, member: ClusterNode): string | unde
 export const isSetAside = (facts: RunFacts, member: ClusterNode): boolean => whySetAside(facts, member) !== undefined
 
 /**
+ * Returns a warning for a node that goes down although its kubelet has not confirmed that its evicted pods have stopped.
+ * A drain does not wait for that on a node that is NotReady, because the restart may be what repairs the node.
+ */
+export function describeUnconfirmedPods(facts: RunFacts, member: ClusterNode): string | undefined {
+  if (member.node?.ready !== false || member.machine?.state === 'Stopped') return undefined
+  const pods = podsLeftOn(facts, member)
+  return pods.length === 0
+    ? undefined
+    : `${member.name} ${describeState(member)}, so Kobe goes on although ${someOf(pods)} may still run there`
+}
+
+/** A command line refuses a new run while the failed one is unfinished, and its command may not reach a machine that is off. */
+const WAYS_ON: Readonly<Record<Profile['driver'], string>> = {
+  Operator: 'name it with --node in a new run',
+  CommandLine: 'delete its Node and resume',
+}
+
+/**
  * Returns why a drain does not end if its node is down, or undefined if it is up. This replaces the drain's own message,
  * which would blame the budgets that the node's unready pods use up.
  */
@@ -62,7 +81,7 @@ export function describeIfDown(facts: RunFacts, member: ClusterNode): string | u
   if (member.node?.ready !== false) return undefined
   const way = facts.profile.changesVersion
     ? 'bring it back'
-    : 'bring it back, or once its machine is off, name it with --node in a new run'
+    : `bring it back, or once its machine is off, ${WAYS_ON[facts.profile.driver]}`
   const pods = someOf(podsLeftOn(facts, member))
   return `${member.name} ${describeState(member)}, ${HOLDS_THE_DRAIN}${pods && ` of ${pods}`}: ${way}`
 }

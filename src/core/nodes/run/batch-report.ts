@@ -7,8 +7,10 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { Note } from '../../plan.ts'
+import { describeUnconfirmedPods } from '../limits/unreachable.ts'
 import type { DrainFacts } from '../model.ts'
-import type { NodeAction } from '../state/action.ts'
+import { type NodeAction, takesNodeDown } from '../state/action.ts'
+import type { RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note } from '../state/step.ts'
 import { type StepView, truncate } from '../state/step-view.ts'
 
@@ -37,6 +39,12 @@ export function returnedPodsNote({ entry, member }: StepView): Note[] {
   if (pods.length === 0) return []
   const message = `${entry.name}: ${someOf(pods)} came back after eviction despite the cordon, and will go down with the node`
   return [note(NodeReason.PodsReturned, message, 'Warning', aboutNode(entry.name, member?.node?.uid))]
+}
+
+export function unconfirmedPodsNote(facts: RunFacts, { member, action }: StepView): Note[] {
+  const message = member && takesNodeDown(action) ? describeUnconfirmedPods(facts, member) : undefined
+  if (member === undefined || message === undefined) return []
+  return [note(NodeReason.NodeUnreachable, message, 'Warning', aboutNode(member.name, member.node?.uid))]
 }
 
 export function noteOf({ entry, member, step, action, waits, change, done, gone }: StepView): Note[] {

@@ -33,7 +33,7 @@ import { batchDeadline, isServing, notDoneInTime, type RunFacts } from '../state
 import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { failStep, type StepView } from '../state/step-view.ts'
 import { uncheckedNotes } from './await-machine.ts'
-import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
+import { nodeOf, noteOf, returnedPodsNote, summary, unconfirmedPodsNote } from './batch-report.ts'
 import { growingPool } from './beside-autoscalers.ts'
 import { givenBack, withdrawn } from './give-back.ts'
 import { recordLostCordons, withCordon } from './lost-cordons.ts'
@@ -221,6 +221,7 @@ function takeSteps(facts: RunFacts, batch: Batch, views: readonly StepView[]): S
       ...hold.map(({ reason, message }) => note(reason, describeHold('Paused', message), 'Warning')),
       ...nodes.flatMap(noteOf),
       ...nodes.flatMap(returnedPodsNote),
+      ...nodes.flatMap((view) => unconfirmedPodsNote(facts, view)),
       ...membersOf(nodes).flatMap((member) => uncheckedNotes(facts, member)),
     ],
     ...(hold.length > 0

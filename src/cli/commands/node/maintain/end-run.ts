@@ -2,6 +2,7 @@
 
 import type { Node } from '../../../../api/builtin/node.ts'
 import { byCause, remedyFor } from '../../../../api/causes.ts'
+import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED } from '../../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../../base/plural.ts'
@@ -55,12 +56,14 @@ export function requireNoneLeftOut(
   })
 }
 
-function howToGoOn({ request, store: { record } }: Run, { suspects }: RunResult): string {
+function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, notBack }: CleanedUp): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
   const choices = unfinishedCommands(record).map(([name, command]) => {
     const flags = `--retry ${name} or --assume-done ${name}`
     if (command.vanished) return `that goes on without ${name}`
     if (mayStillRun(command)) return `${name} also needs ${flags}`
+    if (notBack.includes(name))
+      return `that waits for ${name} again, unless you switch its machine off, delete its Node and add --assume-done ${name}`
     return hasSucceeded(command)
       ? `that waits for ${name} again, unless you add ${flags}`
       : `that runs it again for ${name}, unless you add --assume-done ${name}`
@@ -94,7 +97,13 @@ function changesOf(
   return { systems: [], vanished, ...retirementResult(record, nodes, hasSucceeded) }
 }
 
-async function cleanUp(run: Run, ended: OperationView | undefined): Promise<RunResult> {
+interface CleanedUp {
+  readonly result: RunResult
+  /** The nodes that are NotReady after their command has succeeded. A resume waits for them, whatever its options. */
+  readonly notBack: readonly string[]
+}
+
+async function cleanUp(run: Run, ended: OperationView | undefined): Promise<CleanedUp> {
   const { cluster, runner, store, lock } = run
   const client = leaderClient(cluster.client, () => !lock.isHeld)
   const nodes = await listNodes(client)
@@ -116,7 +125,12 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<RunR
     (record.nodes ?? []).filter((name) => !changes.vanished.includes(name)),
     (name) => (isFinished(record.commands.get(name)) && !suspects.includes(name) ? 'done' : 'notDone'),
   )
-  return { done, notDone, suspects, skipped: run.skipped, cordoned, unreleased, resumable, ...changes }
+  const down = new Set(nodes.filter((node) => !hasReadyCondition(node)).map(({ metadata }) => metadata.name))
+  const awaited = record.options.retirement ? [] : unfinishedCommands(record).filter(([, one]) => hasSucceeded(one))
+  return {
+    result: { done, notDone, suspects, skipped: run.skipped, cordoned, unreleased, resumable, ...changes },
+    notBack: awaited.map(([name]) => name).filter((name) => down.has(name)),
+  }
 }
 
 /**
@@ -139,21 +153,22 @@ function lostError({ lock, store }: Run, cause = lock.trouble): UserError {
 }
 
 export async function endRun(run: Run, ended: OperationView | undefined, requestedBy: string): Promise<ExitCode> {
-  let result: RunResult | undefined
+  let cleaned: CleanedUp | undefined
   try {
     if (!run.lock.isHeld) throw lostError(run)
-    result = await withRetries(run, () => cleanUp(run, ended))
+    cleaned = await withRetries(run, () => cleanUp(run, ended))
   } catch (error) {
     throw isKubeError(error) ? lostError(run, error.message) : error
   } finally {
-    const remedy = result && ended?.phase === 'Failed' ? remedyOfRun(run, result, ended) : undefined
-    await writeReport(run, requestedBy, result, remedy)
+    const remedy = cleaned && ended?.phase === 'Failed' ? remedyOfRun(run, cleaned, ended) : undefined
+    await writeReport(run, requestedBy, cleaned?.result, remedy)
   }
+  const { result } = cleaned
   printRunResult(run, result, ended)
   if (ended?.phase === 'Succeeded' && result.unreleased.length > 0) throw unreleasedError(run, result.unreleased)
-  if (!isPostponed(run, ended)) return judge(run, result, ended)
+  if (!isPostponed(run, ended)) return judge(run, cleaned, ended)
   throw new UserError(`the time of --until has passed, with ${plural(result.notDone.length, 'node')} to go`, {
-    fix: howToGoOn(run, result),
+    fix: howToGoOn(run, cleaned),
     code: 'UnfinishedRun',
     exitCode: EXIT.timeout,
   })
@@ -172,17 +187,21 @@ function repairOf(
   return patched.length > 0 || isLateFailure ? wayOut(request, record, patched) : undefined
 }
 
-function remedyOfRun(run: Run, result: RunResult, ended: OperationView | undefined): string {
+function remedyOfRun(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): string {
   const { request } = run
+  const { result, notBack } = cleaned
   const { reason, message } = ended ?? {}
-  const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(run, result)
+  const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(run, cleaned)
   if (reason === NodeReason.OldPoolGrows) return remedyFor(reason, request.verb) ?? goOn()
   const next = result.resumable ? goOn() : 'start a new run, because no node was drained'
-  return [remedyFor(reason, request.verb, message), next].filter(Boolean).join('; then ')
+  const isStillDown = reason === NodeReason.NodeTimeout && notBack.length > 0
+  const repair = isStillDown ? `bring ${someOf(notBack)} back` : remedyFor(reason, request.verb, message)
+  return [repair, next].filter(Boolean).join('; then ')
 }
 
-function judge(run: Run, result: RunResult, ended: OperationView | undefined): ExitCode {
+function judge(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): ExitCode {
   const { context, ending, checks } = run
+  const { result } = cleaned
   const { phase = 'Cancelled', reason } = ended ?? {}
   const cause = causeText(context, ended)
   const why = cause && [cause, ...checks.lastLinesFor(cause)].join('. ')
@@ -194,7 +213,7 @@ function judge(run: Run, result: RunResult, ended: OperationView | undefined): E
     )
     return EXIT.ok
   }
-  const fix = remedyOfRun(run, result, ended)
+  const fix = remedyOfRun(run, cleaned, ended)
   const code = result.resumable ? 'UnfinishedRun' : undefined
   if (phase !== 'Cancelled')
     throw new UserError('the run has failed', {
