@@ -125,7 +125,13 @@ describe.runIf(needs('kubectl', 'cluster', 'prometheus'))('retiring real workers
   test('after kill -9 in the second drain, a resume moves no pod twice and repeats no command', async () => {
     const { evictions } = await withoutFailedRequest(QUICK_SERVICES, async (services) => {
       const run = retire(`--soak 3s ${COMMAND}`)
-      await run.reaches('the second drain', () => world.user.ran().length === 1 && services.unsettled().length > 0)
+      // The first node's command also unsettles a service, because Kobe evicts that node's DaemonSet pod before it.
+      await run.says('[2/2]')
+      await run.reaches('the second drain', () =>
+        movablePods(services).some(
+          ({ metadata, spec }) => metadata.deletionTimestamp && spec.nodeName !== world.user.ran()[0],
+        ),
+      )
       run.child.kill('SIGKILL')
       say((await run.ended).output)
       expect([run.child.signalCode, world.user.ran().length, await cordoned()]).toEqual(['SIGKILL', 1, OLD_POOL])
