@@ -23,12 +23,15 @@ import { checksTargets, isNewOnItsNode, testedTargets } from './targets.ts'
 
 /**
  * Returns the nodes on which a Ready pod proves the change. Nodes that an earlier, failed operation changed count only
- * until this one has changed a node itself, because its change may be a different one.
+ * until this one has changed a node itself, because its change may be a different one. The machines that an earlier
+ * rotation launched keep counting, because they are targets only if they have this rotation's image and settings.
  */
-export const provingNodes = memoize(
-  (facts: RunFacts): ReadonlySet<string> =>
-    facts.lock.changed === undefined ? testedTargets(facts) : new Set(facts.lock.changed),
-)
+export const provingNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
+  const { changed, suspicion } = facts.lock
+  if (changed === undefined) return testedTargets(facts)
+  const launched = facts.profile.launchesMachines ? [...testedTargets(facts)] : []
+  return new Set([...changed, ...launched.filter((name) => !suspicion?.nodes.includes(name))])
+})
 
 /** Returns true if the operation tries workloads at all. */
 export const hasTrials = (facts: RunFacts): boolean => facts.spec.pace.canary !== 'Off' && checksTargets(facts)
