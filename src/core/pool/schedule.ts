@@ -150,9 +150,10 @@ export const ignoredWindows = memoize((spec: PoolSpec): string[] =>
 
 /** Describes a schedule with one line for each window, such as `10 on Mon, Tue from 08:00 to 18:00 in UTC`. */
 export function describeSchedule(spec: PoolSpec): string[] {
-  const lines = (spec.schedule ?? []).map(({ size, days, start, end, timeZone = 'UTC' }) => {
+  const lines = (spec.schedule ?? []).map((window) => {
+    const { size, days, start, end, timeZone = 'UTC' } = window
     const when = days === undefined ? 'every day' : `on ${days.join(', ')}`
-    return `${size} ${when} from ${start} to ${end} in ${timeZone}${isTimeZone(timeZone) ? '' : ' (no effect: unknown time zone)'}`
+    return `${size} ${when} from ${start} to ${end} in ${timeZone}${hasKnownZone(window) ? '' : ' (no effect: unknown time zone)'}`
   })
   return lines.length === 0 ? [] : [...lines, `${unscheduledSize(spec)} at other times`]
 }
