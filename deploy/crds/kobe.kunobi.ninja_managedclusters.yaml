@@ -2747,6 +2747,12 @@ spec:
                           description: Until this time, Kobe lets the failing pods try to recover before it moves them to other nodes.
                           format: date-time
                           type: string
+                        crashedAfterSeconds:
+                          description: How long the failing pods ran before their last crash. If their times differ, this is the longest.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
                         movingSince:
                           description: When Kobe began to move the failing pods to other nodes.
                           format: date-time

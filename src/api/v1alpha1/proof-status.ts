@@ -25,6 +25,9 @@ const SuspicionSchema = object('Set when Kobe suspects that its update broke nod
   waitUntil: optional(
     timestamp('Until this time, Kobe lets the failing pods try to recover before it moves them to other nodes.'),
   ),
+  crashedAfterSeconds: optional(
+    count('How long the failing pods ran before their last crash. If their times differ, this is the longest.'),
+  ),
   movingSince: optional(timestamp('When Kobe began to move the failing pods to other nodes.')),
   culprit: optional(
     choice(

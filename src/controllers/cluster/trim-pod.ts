@@ -90,7 +90,7 @@ const RESTARTED_STATUS_FIELDS: Fields = {
   containerStatuses: {
     ...CONTAINER_STATUS,
     state: { ...CONTAINER_STATUS.state, running: true },
-    lastState: { terminated: each(['exitCode', 'startedAt']) },
+    lastState: { terminated: each(['exitCode', 'startedAt', 'finishedAt']) },
     restartCount: true,
   },
 }

@@ -134,6 +134,16 @@ test('if the successors fail on an unchanged node too, the workload is named and
     expect([cordoned(), status().result.suspects]).toEqual([[], undefined])
   }))
 
+test('no node is blamed for pods that crash after 100 seconds on every node', () =>
+  inCluster({ apps: [WEB] }, async ({ operate, configure, scriptNewPods, cordoned, status }) => {
+    configure({ pace: { soakTime: '30s' }, drain: { loadBalancerDelay: '2m' } })
+    scriptNewPods(() => ({ 'crash-after': '100s' }))
+    expect((await operate()).message).toMatch(
+      /PodsFailing: new pods of Deployment default\/web do not run on unchanged/,
+    )
+    expect([cordoned(), status().result.suspects]).toEqual([[], undefined])
+  }))
+
 test('no node is blamed for pods that crash only while their pinned database is down', () => {
   const database: App = { ...PINNED, on: 2, pod: { nodeSelector: { 'kubernetes.io/hostname': 'worker-2' } } }
   return inCluster(

@@ -24,6 +24,17 @@ type Container = Partial<ContainerStatus>
 export const hasCrashedBefore = ({ lastState }: Container): boolean =>
   ![0, NODE_RESTARTED].includes(lastState?.terminated?.exitCode ?? 0)
 
+/** Returns, for each container that has crashed, how many seconds it ran before its last crash. */
+export const secondsBeforeCrash = (pod: TrimmedPod): number[] =>
+  containerStatusesOf(pod)
+    .filter(hasCrashedBefore)
+    .flatMap(({ lastState }) => {
+      const { startedAt, finishedAt } = lastState?.terminated ?? {}
+      const [from, to] = [parseTimestamp(startedAt), parseTimestamp(finishedAt)]
+      // The kubelet reports the epoch as the start of a container that could not be started.
+      return from && to && to > from ? Math.ceil((to - from) / 1000) : []
+    })
+
 const isRecovering = (container: Container, now: number): boolean =>
   hasCrashedBefore(container) && now - (parseTimestamp(container.state?.running?.startedAt) ?? 0) < RECOVERY_MS
 

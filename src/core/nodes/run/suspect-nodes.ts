@@ -22,7 +22,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { controllerKey, ownerName, refOfPod } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { sameStatus } from '../../status-equality.ts'
-import { createdAt, hasCrashedBefore } from '../availability/pod-health.ts'
+import { createdAt, hasCrashedBefore, secondsBeforeCrash } from '../availability/pod-health.ts'
 import {
   describeUnready,
   failureOnNode,
@@ -76,6 +76,12 @@ const PATIENCE_MS = 120_000
  * cancelled. A pod without a readiness probe is Ready until its first crash, so an earlier verdict could be wrong.
  */
 const MIN_FINDING_MS = 10_000
+
+/**
+ * Pods that crashed on the suspect nodes must run this many times as long elsewhere before the nodes are blamed. A
+ * workload that crashes after a minute on any node would otherwise seem to run there.
+ */
+const OUTLAST_FACTOR = 1.5
 
 /**
  * How long crashing pods get to recover once the drained nodes are back. After two minutes of crashes, the kubelet's
@@ -171,6 +177,11 @@ function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   return isUrgent && now >= momentOf(lock.failingSince, now) + PATIENCE_MS ? failing : []
 }
 
+function longestRun(pods: readonly TrimmedPod[], known = 0): Pick<Suspicion, 'crashedAfterSeconds'> {
+  const seconds = pods.flatMap(secondsBeforeCrash).reduce((longest, one) => Math.max(longest, one), known)
+  return seconds === 0 ? {} : { crashedAfterSeconds: seconds }
+}
+
 function suspectForPods(facts: RunFacts, planned: Step): Step | undefined {
   const pods = overduePods(facts, planned)
   if (pods.length === 0) return undefined
@@ -178,6 +189,7 @@ function suspectForPods(facts: RunFacts, planned: Step): Step | undefined {
     hasPodsWaitingForBatch(facts) && pods.every((pod) => containerStatusesOf(pod).some(hasCrashedBefore))
   return storeSuspicion(facts, {
     ...(mayNeedDrainedPods && { waitUntil: formatTimestamp(facts.now + BACK_OFF_MS) }),
+    ...longestRun(pods),
     nodes: unique(pods.map(nodeNameOf)),
     controllers: unique(pods.map(controllerKey)),
     cause: truncate(describeUnready(facts, pods)),
@@ -210,6 +222,7 @@ function widened(facts: RunFacts, suspicion: Suspicion): Suspicion {
   const movingSince = (nodes.length === suspicion.nodes.length && suspicion.movingSince) || formatTimestamp(facts.now)
   return {
     ...suspicion,
+    ...longestRun(pods, suspicion.crashedAfterSeconds),
     nodes,
     controllers: unique([...suspicion.controllers, ...pods.map(controllerKey)]),
     movingSince,
@@ -270,8 +283,9 @@ function withCulprit(facts: RunFacts, suspicion: Suspicion): Suspicion {
   const isOverdue = now >= nodeDeadline(facts, suspicion.movingSince)
   const culprit = culpritOf(facts, suspicion, isOverdue)
   const since = culprit === suspicion.culprit ? momentOf(suspicion.culpritSince, now) : now
-  const hasLasted =
-    culprit !== undefined && now - since >= Math.min(PATIENCE_MS, Math.max(MIN_FINDING_MS, soakMs(facts)))
+  const usualMs = Math.min(PATIENCE_MS, Math.max(MIN_FINDING_MS, soakMs(facts)))
+  const outlastMs = culprit === 'Nodes' ? (suspicion.crashedAfterSeconds ?? 0) * 1000 * OUTLAST_FACTOR : 0
+  const hasLasted = culprit !== undefined && now - since >= Math.max(usualMs, outlastMs)
   if (hasLasted || isOverdue || isCancelled(observed))
     return { ...suspicion, culprit: culprit ?? 'Nodes', concluded: true }
   return omitUndefined<Suspicion>({ ...suspicion, culprit, culpritSince: culprit && formatTimestamp(since) })
