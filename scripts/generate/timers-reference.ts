@@ -47,7 +47,7 @@ const TIMED_COMMANDS = ['kobe node maintain', 'kobe node retire']
 /** The file, the constant and the meaning of each timer that has no setting. */
 const FIXED = [
   [
-    'src/core/nodes/run/suspect-nodes.ts',
+    'src/core/nodes/run/suspicion.ts',
     'PATIENCE_MS',
     'How long moved pods may fail on a changed node during a trial, before the node is [suspect](safeguards.md#suspect-nodes).',
   ],

@@ -18,22 +18,19 @@ import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock, Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Suspicion, WatchedNode } from '../../../api/v1alpha1/proof-status.ts'
-import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { controllerKey, ownerName, refOfPod } from '../../drain/pod.ts'
-import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { sameStatus } from '../../status-equality.ts'
-import { createdAt, hasCrashedBefore, secondsBeforeCrash } from '../availability/pod-health.ts'
+import { createdAt, hasCrashedBefore } from '../availability/pod-health.ts'
 import {
   describeUnready,
   failureOnNode,
   unreadyOnTargets,
   unreadySuccessors,
 } from '../availability/proof/moved-pods.ts'
-import { hasPodsNeedingBatch, hasPodsWaitingForBatch, soakMs } from '../availability/proof/proof.ts'
+import { hasPodsNeedingBatch, hasPodsWaitingForBatch } from '../availability/proof/proof.ts'
 import { movesPods, testedTargets } from '../availability/proof/targets.ts'
 import { workloadsOnTrial } from '../availability/proof/untried.ts'
 import { closedNodes, closedProblem, openNodeChecks, returnedNodes } from '../availability/proof/watched-nodes.ts'
-import { shortfall, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nodeNameOf } from '../availability/workloads.ts'
 import type { NodeFacts } from '../model.ts'
 import { labelling, taintOnly } from '../neighbours/node-labels.ts'
@@ -44,16 +41,18 @@ import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import { recordsThisRestart } from '../state/restart.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { batchDeadline, momentOf, nodeDeadline, nodeTimeoutMs } from '../state/run-facts.ts'
+import { batchDeadline, momentOf, nodeTimeoutMs } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { forgetUncordoned, suspectNode } from '../state/suspect.ts'
 import { closeSpares } from './beside-autoscalers.ts'
 import { reopenChosenNodes } from './chosen-nodes.ts'
+import { longestRun, withCulprit } from './culprit.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
   cordonSuspects,
   fitsOutside,
+  PATIENCE_MS,
   storeSuspicion,
   subjectOfDoubt,
   suspectedNodes,
@@ -63,25 +62,6 @@ import {
 import { suspectForService, testChange } from './test-change.ts'
 import { sameChange, serviceAlarm } from './trial-result.ts'
 import { giveUp } from './wait.ts'
-
-/**
- * How long pods may fail on changed nodes before the nodes become suspect. It applies while the change or their
- * workload is on trial, or while other pods wait for a drained node. It is also how long the eviction of the failing pods is then retried
- * against a PodDisruptionBudget.
- */
-const PATIENCE_MS = 120_000
-
-/**
- * The minimum time for which the verdict on nodes or workloads must stay the same, unless the test times out or is
- * cancelled. A pod without a readiness probe is Ready until its first crash, so an earlier verdict could be wrong.
- */
-const MIN_FINDING_MS = 10_000
-
-/**
- * Pods that crashed on the suspect nodes must run this many times as long elsewhere before the nodes are blamed. A
- * workload that crashes after a minute on any node would otherwise seem to run there.
- */
-const OUTLAST_FACTOR = 1.5
 
 /**
  * How long crashing pods get to recover once the drained nodes are back. After two minutes of crashes, the kubelet's
@@ -177,11 +157,6 @@ function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   return isUrgent && now >= momentOf(lock.failingSince, now) + PATIENCE_MS ? failing : []
 }
 
-function longestRun(pods: readonly TrimmedPod[], known = 0): Pick<Suspicion, 'crashedAfterSeconds'> {
-  const seconds = pods.flatMap(secondsBeforeCrash).reduce((longest, one) => Math.max(longest, one), known)
-  return seconds === 0 ? {} : { crashedAfterSeconds: seconds }
-}
-
 function suspectForPods(facts: RunFacts, planned: Step): Step | undefined {
   const pods = overduePods(facts, planned)
   if (pods.length === 0) return undefined
@@ -252,43 +227,6 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
   if (actions !== undefined) return { ...waiting, actions }
   const judged = withCulprit(facts, suspicion)
   return sameStatus(suspicion, judged) ? waiting : { ...storeSuspicion(facts, judged), ...waiting, notes: [] }
-}
-
-/**
- * Returns `Workloads` if every affected workload also fails on unchanged nodes, and otherwise `Nodes`. Returns
- * undefined while replacement pods are still starting, unless `isOverdue` is set.
- */
-function culpritOf(facts: RunFacts, { controllers, nodes }: Suspicion, isOverdue: boolean): Suspicion['culprit'] {
-  const failsElsewhere = (uid: string): boolean =>
-    unreadySuccessors(facts, uid)[isOverdue ? 'unready' : 'failing'].some(
-      (pod) => !testedTargets(facts).has(nodeNameOf(pod)),
-    )
-  const isOnItsWay = (uid: string): boolean => {
-    const workload = findWorkload(facts, uid)
-    const { unready, failing } = unreadySuccessors(facts, uid)
-    const stuck = unready.filter((pod) => failing.includes(pod) || nodes.includes(nodeNameOf(pod)))
-    const health = workload && workloadHealth(facts, workload)
-    if (stuck.length < unready.length) return true
-    return (
-      health !== undefined &&
-      shortfall(health, health.baseline, (pod) => stuck.includes(pod) || schedulingFailureOf(pod) !== undefined) > 0
-    )
-  }
-  if (controllers.every(failsElsewhere)) return 'Workloads'
-  return !isOverdue && controllers.some(isOnItsWay) ? undefined : 'Nodes'
-}
-
-function withCulprit(facts: RunFacts, suspicion: Suspicion): Suspicion {
-  const { now, observed } = facts
-  const isOverdue = now >= nodeDeadline(facts, suspicion.movingSince)
-  const culprit = culpritOf(facts, suspicion, isOverdue)
-  const since = culprit === suspicion.culprit ? momentOf(suspicion.culpritSince, now) : now
-  const usualMs = Math.min(PATIENCE_MS, Math.max(MIN_FINDING_MS, soakMs(facts)))
-  const outlastMs = culprit === 'Nodes' ? (suspicion.crashedAfterSeconds ?? 0) * 1000 * OUTLAST_FACTOR : 0
-  const hasLasted = culprit !== undefined && now - since >= Math.max(usualMs, outlastMs)
-  if (hasLasted || isOverdue || isCancelled(observed))
-    return { ...suspicion, culprit: culprit ?? 'Nodes', concluded: true }
-  return omitUndefined<Suspicion>({ ...suspicion, culprit, culpritSince: culprit && formatTimestamp(since) })
 }
 
 /**

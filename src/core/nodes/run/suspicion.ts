@@ -16,6 +16,13 @@ import type { Step } from '../state/step.ts'
 import { holding, POLL_MS, report } from '../state/step.ts'
 import { suspectNode } from '../state/suspect.ts'
 
+/**
+ * How long pods may fail on changed nodes before the nodes become suspect. It applies while the change or their
+ * workload is on trial, or while other pods wait for a drained node. It is also how long the eviction of the failing pods is then retried
+ * against a PodDisruptionBudget.
+ */
+export const PATIENCE_MS = 120_000
+
 export const unique = (values: readonly string[]): string[] => [...new Set(values)].sort().slice(0, MAX_RECORDED)
 
 /**
