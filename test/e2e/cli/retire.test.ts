@@ -3,6 +3,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
@@ -50,6 +51,21 @@ describe.concurrent('kobe node retire', { timeout: 300_000 }, () => {
     await expectEnd(retire(world, '--resume'), 9, 'switch its machine off first')
     await expectEnd(retire(world, '--resume --assume-done worker-1'), 0, 'may be deleted: worker-1.')
     expect(await world.cordoned()).toEqual(['worker-1'])
+  })
+
+  test.for([
+    { command: '', advice: 'delete its Node or resume' },
+    { command: '-- ./patch.sh {node}', advice: 'delete its Node and resume' },
+  ])('the advice to $advice leads on if the node is down', async ({ command, advice }) => {
+    await using world = await startMaintainWorld(cli)
+    await world.lose('worker-1')
+    const spec = { maxUnavailable: 0, selector: { matchLabels: { app: 'web' } } }
+    await world.client.create(DISRUPTION_BUDGETS, { metadata: { name: 'web', namespace: 'default' }, spec })
+    const stopped = retire(world, `--label kubernetes.io/hostname=worker-1 --soak 0s --drain-timeout 5s ${command}`)
+    await expectEnd(stopped, 9, 'has been unreachable', advice)
+    await world.client.delete(NODES, { name: 'worker-1' })
+    await expectEnd(retire(world, `--resume ${command}`), 0)
+    expect([world.ran(), await world.leftovers()]).toEqual([[], []])
   })
 
   test('passes the provider ID, names a late joiner, and runs no command twice', async () => {
