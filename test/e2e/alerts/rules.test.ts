@@ -67,6 +67,22 @@ test.runIf(needs('promtool'))('the alert about an addon names the pod and the re
   expect(await promtool('test', 'rules', file)).toContain('SUCCESS')
 })
 
+test.runIf(needs('promtool')).each([
+  { dimension: 'leased', value: 9, fires: true },
+  { dimension: 'leased', value: 8, fires: false },
+  { dimension: 'ready', value: 1, fires: true },
+  { dimension: 'ready', value: 2, fires: false },
+])("the manual's early warning with $value $dimension members fires: $fires", async ({ dimension, value, fires }) => {
+  const size = (name: string) => `kobe_pool_size{profile="ci",dimension="${name}"}`
+  const rule = new RegExp(`\\| \`(kobe_pool_size\\{dimension="${dimension}"\\}.*)\` \\|`).exec(readFromRoot(PAGE))?.[1]
+  const series = { [size('max')]: 10, [size('min')]: 4, [size(dimension)]: value }
+  const exp_samples = fires ? [{ labels: '{profile="ci"}', value }] : []
+  const promql_expr_test = [{ expr: `sum by (profile) (${rule})`, eval_time: `${MINUTES}m`, exp_samples }]
+  const tests = [{ interval: '1m', input_series: inputSeries({ when: 'a pool is in use', series }), promql_expr_test }]
+  expect(rule).toBeDefined()
+  expect(await promtool('test', 'rules', save({ evaluation_interval: '1m', tests }))).toContain('SUCCESS')
+})
+
 describe.runIf(needs('kubectl', 'promtool'))('the installation', () => {
   async function render(...args: string[]) {
     const base = '--set=image.repository=kobe,crds.enabled=false'
