@@ -8,6 +8,7 @@ import { memoizePair } from '../../../base/memoize.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { evictionOrder } from '../../drain/order.ts'
 import { priorityOf } from '../../placement/find-place.ts'
+import { isConfinedTo } from '../../placement/successor-fits.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { momentOf } from '../state/run-facts.ts'
@@ -49,16 +50,23 @@ export const evictionOrderIn = (facts: RunFacts): ((a: TrimmedPod, b: TrimmedPod
  * Orders pods for eviction. A pod that has come back despite the cordon goes last, because the drain does not evict it
  * again, and would wait forever for the pods behind it. A database's primary goes after its replicas, so that it does not hand its role to a pod
  * that is about to be evicted. Among the other pods, those with a PodDisruptionBudget go first, and then those of
- * higher priority.
+ * higher priority. A pod whose successor has to wait for the batch goes after the others, because they would otherwise
+ * have to leave while it is missing.
  */
 function comparePreference(facts: RunFacts, a: TrimmedPod, b: TrimmedPod): number {
   return (
     Number(hasComeBack(facts, a)) - Number(hasComeBack(facts, b)) ||
     Number(isPrimary(facts, a)) - Number(isPrimary(facts, b)) ||
     Number(hasBudget(facts, b)) - Number(hasBudget(facts, a)) ||
-    priorityOf(b) - priorityOf(a)
+    priorityOf(b) - priorityOf(a) ||
+    Number(isConfinedToBatch(facts, a)) - Number(isConfinedToBatch(facts, b))
   )
 }
+
+const isConfinedToBatch = memoizePair(
+  ({ observed: { scheduling }, entries }: RunFacts, pod: TrimmedPod): boolean =>
+    scheduling !== undefined && isConfinedTo(scheduling, pod, entries),
+)
 
 const hasComeBack = ({ batch }: RunFacts, pod: TrimmedPod): boolean =>
   createdAt(pod) >= momentOf(batch?.startedAt, Number.POSITIVE_INFINITY)
