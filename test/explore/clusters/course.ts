@@ -6,7 +6,7 @@ import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
 import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
 import { isAutoscaled } from './full-nodes.ts'
 import type { Scenario } from './scenario.ts'
-import { chosenWorkers, type Fate, isReplaced, profileOf } from './ways.ts'
+import { chosenWorkers, type Fate, profileOf } from './ways.ts'
 
 type Listener = (node: string) => void
 
@@ -43,7 +43,7 @@ export class Course {
       if (!chosen.includes(metadata.name)) this.targets.add(metadata.name)
     api.listeners.push(({ type, object, old }) => {
       if (type === 'EVICTED' && !isDaemon(object)) this.#evictedApps.add(object.metadata.labels?.app)
-      if (type === 'ADDED' && object.kind === 'Node' && isReplaced(this.fate)) this.#addTarget(object.metadata.name)
+      if (type === 'ADDED' && object.kind === 'Node' && this.fate !== 'returns') this.#addTarget(object.metadata.name)
       if (type === 'MODIFIED') this.#modified(object, old)
     })
   }
