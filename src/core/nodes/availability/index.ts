@@ -70,7 +70,7 @@ import { setsOf } from './pod-sets.ts'
 import { keptForProof, keptWhileUntried } from './proof/kept-pods.ts'
 import { soakingPod } from './proof/proof.ts'
 import { hasRestartUnderWay, keptByDrain } from './start-first.ts'
-import { isEndpoint, leavingWorkloads, nodeNameOf, podsOfController } from './workloads.ts'
+import { isEndpoint, leavingWorkloads, nodeNameOf, podsOfTestedControllers } from './workloads.ts'
 
 /**
  * A rule returns the pods that must not be evicted yet. It receives the pods that earlier rules keep, because those
@@ -126,15 +126,7 @@ export function podsReliedOn(facts: RunFacts, evicted: ReadonlySet<string>): Tri
   const staying = [...new Set(going.flatMap((pod) => setsOf(facts, pod)))].flatMap(({ ready, mustStay, floor }) =>
     ready.filter((pod) => !isEvicted(pod)).slice(0, Math.max(mustStay, floor?.count ?? 0)),
   )
-  return [...new Set([...staying, ...siblingsOfTestedPods(facts)].concat(soakingPod(facts) ?? []))]
-}
-
-/**
- * Returns the serving pods of the workloads that Kobe is about to move to test a changed node. That test evicts Ready
- * pods outside of any drain, and relies on the other replicas meanwhile.
- */
-function siblingsOfTestedPods(facts: RunFacts): TrimmedPod[] {
-  const { raisedBy, controllers = [], movedAt } = facts.lock.suspicion ?? {}
-  if (raisedBy !== 'ServiceCheck' || movedAt !== undefined) return []
-  return controllers.flatMap((uid) => podsOfController(facts, uid)).filter(isEndpoint)
+  // The test of a changed node evicts Ready pods outside of any drain, and relies on the other replicas meanwhile.
+  const siblings = podsOfTestedControllers(facts).filter(isEndpoint)
+  return [...new Set([...staying, ...siblings].concat(soakingPod(facts) ?? []))]
 }

@@ -185,6 +185,13 @@ export const podsOn = ({ observed: { scheduling } }: RunFacts, node: string): Tr
 export const podsOfController = ({ observed: { scheduling } }: RunFacts, uid: string): readonly TrimmedPod[] =>
   (scheduling && podsByController(scheduling.pods).get(uid)) ?? NO_PODS
 
+/** Returns the controllers' pods while Kobe moves some of them off changed nodes, to see whether a failing service check then passes. */
+export function podsOfTestedControllers(facts: RunFacts): TrimmedPod[] {
+  const { raisedBy, controllers = [], movedAt } = facts.lock.suspicion ?? {}
+  if (raisedBy !== 'ServiceCheck' || movedAt !== undefined) return []
+  return controllers.flatMap((uid) => podsOfController(facts, uid))
+}
+
 export const podsOfService = ({ observed: { scheduling } }: RunFacts, service: Service): readonly TrimmedPod[] =>
   (scheduling && podsByService(scheduling).get(service)) ?? NO_PODS
 

@@ -3,6 +3,7 @@
 import type { Service } from '../../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { MAX_FLAPPING, MAX_SERVICES, type WorkloadRecord } from '../../../../api/v1alpha1/availability-status.ts'
+import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { servicesOf } from '../../../drain/services.ts'
 import type { SchedulingFacts } from '../../../placement/model.ts'
@@ -22,7 +23,9 @@ import {
   leavingNodes,
   leavingWorkloads,
   nodeNameOf,
+  podsOfTestedControllers,
   type Workload,
+  workloadOfPod,
   workloadRecords,
   workloadsBehind,
 } from '../workloads.ts'
@@ -104,26 +107,42 @@ function podsToEvict(facts: RunFacts, { pods }: Workload): TrimmedPod[] {
   return pods.filter((pod) => isLive(pod) && isDraining(pod))
 }
 
+/** Returns the workloads that still have pods on the nodes whose change Kobe tests by evicting those pods. */
+const movingBack = memoize((facts: RunFacts): ReadonlySet<Workload> => {
+  const suspects = new Set(facts.lock.suspicion?.nodes)
+  const pods = podsOfTestedControllers(facts).filter((pod) => isLive(pod) && suspects.has(nodeNameOf(pod)))
+  return new Set(pods.flatMap((pod) => workloadOfPod(facts, pod) ?? []))
+})
+
 /**
- * Returns true if the drains may evict a pod of the workload in this reconcile. While they keep all of its pods, for
- * example during a soak, the workload can count as recovered. A bad revision that its owner makes meanwhile is then not
- * blamed on the operation.
+ * Returns true if a drain, or the test of a changed node, may evict a pod of the workload in this reconcile. While the
+ * drains keep all of its pods, for example during a soak, the workload can count as recovered. A bad revision that its
+ * owner makes meanwhile is then not blamed on the operation.
  */
 export const mayLosePod = (facts: RunFacts, workload: Workload): boolean =>
-  podsToEvict(facts, workload).some((pod) => !isKeptNow(facts, pod))
+  movingBack(facts).has(workload) || podsToEvict(facts, workload).some((pod) => !isKeptNow(facts, pod))
+
+const recordsWith = (facts: RunFacts, due: readonly Workload[]) =>
+  withLatest(
+    facts.lock.workloads,
+    due.flatMap((workload) => baselineOf(facts, workload) ?? []),
+  )
+
+/**
+ * Returns the records with new baselines for the workloads that are moving back. A recovered workload of an unknown kind
+ * would otherwise seem to want one pod fewer after each eviction, and lose all of them at once.
+ */
+export const baselinesOfTest = (facts: RunFacts) =>
+  movingBack(facts).size > 0 && { workloads: recordsWith(facts, [...movingBack(facts)]) }
 
 export function baselines(facts: RunFacts) {
-  const { evicted, workloads } = facts.lock
   const due = leavingWorkloads(facts).filter((workload) =>
     workloadRecords(facts.lock).get(workload.uid)?.recovered
       ? mayLosePod(facts, workload)
       : podsToEvict(facts, workload).length > 0,
   )
   return {
-    evicted: withLatest(evicted, controllerRecords(facts, leavingControllers(facts))),
-    workloads: withLatest(
-      workloads,
-      due.flatMap((workload) => baselineOf(facts, workload) ?? []),
-    ),
+    evicted: withLatest(facts.lock.evicted, controllerRecords(facts, leavingControllers(facts))),
+    workloads: recordsWith(facts, due),
   }
 }

@@ -43,7 +43,7 @@ import {
   workloadOfPod,
 } from '../workloads.ts'
 import { withAutoscalerWait } from './autoscaler-wait.ts'
-import { baselineOf, baselines, mayLosePod } from './baselines.ts'
+import { baselineOf, baselines, baselinesOfTest, mayLosePod } from './baselines.ts'
 import { gapTotals } from './gap-totals.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
 
@@ -81,7 +81,7 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
   return omitUndefined<OperationLock>({
     ...lock,
     workloads: lock.workloads?.map((record) => withShortage(facts, record)),
-    ...(evicts && baselines(facts)),
+    ...(evicts ? baselines(facts) : baselinesOfTest(facts)),
     interrupted: bounded(merged(unfinishedJobs(facts), evicts ? jobsToEnd(facts) : [])),
     unstoppedDaemons: bounded(merged(lock.unstoppedDaemons ?? [], refusedDaemons(facts))),
     gaps: bounded(gapTotals(facts)),
