@@ -139,7 +139,7 @@ function notWorking({ members, etcd }: ClusterFacts, { type, machine, node }: Cl
   return etcd === undefined || own?.voter ? undefined : 'it is not a voting member of etcd'
 }
 
-const isLaunchedSince = (member: ClusterNode, time: string | undefined): boolean =>
+export const isLaunchedSince = (member: ClusterNode, time: string | undefined): boolean =>
   (launchedAtOf(member) ?? 0) >= (parseTimestamp(time) ?? Number.POSITIVE_INFINITY)
 
 export const replacementRecordOf = (

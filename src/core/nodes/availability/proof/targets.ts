@@ -9,7 +9,7 @@ import { MAX_RECORDED } from '../../../../api/v1alpha1/availability-status.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { isRolledBack } from '../../limits/repair.ts'
 import type { ClusterNode } from '../../model.ts'
-import { isInLedger, notInService } from '../../state/ledger.ts'
+import { isInLedger, isLaunchedSince, notInService } from '../../state/ledger.ts'
 import { isInOldPool } from '../../state/make-room.ts'
 import { launchedAtOf } from '../../state/out-of-date.ts'
 import { completedRestart } from '../../state/restart.ts'
@@ -75,8 +75,9 @@ export function isNewOnItsNode(facts: RunFacts, pod: TrimmedPod): boolean {
 }
 
 /**
- * Returns the replacements that have gone into service for the running batch, and are not recorded as targets yet. A
- * rollback gets no targets, because a trial would only delay the end of an outage.
+ * Returns the replacements that have gone into service for the running batch, and are not recorded as targets yet. They
+ * include the group's machines that an autoscaler has launched with the same change, because moved pods land there too.
+ * A rollback gets no targets, because a trial would only delay the end of an outage.
  */
 export function newReplacements(facts: RunFacts): ClusterNode[] {
   const { profile, batch, lock, observed, entries } = facts
@@ -87,7 +88,8 @@ export function newReplacements(facts: RunFacts): ClusterNode[] {
   // A full list drops its oldest names, and those nodes must not be added again and again.
   const since = changed.length < MAX_RECORDED ? 0 : momentOf(batch.startedAt, 0)
   return group
-    .filter((one) => isInLedger(observed, one) && !entries.has(one.name) && !changed.includes(one.name))
+    .filter((one) => isInLedger(observed, one) || isLaunchedSince(one, lock.startedAt))
+    .filter((one) => !entries.has(one.name) && !changed.includes(one.name))
     .filter((one) => one.node !== undefined && (launchedAtOf(one) ?? 0) >= since)
     .filter((one) => !differs(facts, one) && notInService(observed, one) === undefined)
 }
