@@ -8,6 +8,7 @@ import { reasonToGiveBack } from '../availability/proof/live-nodes.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { isRepeat } from '../batches/signals.ts'
+import { dataAtRisk } from '../limits/local-data.ts'
 import type { ClusterNode } from '../model.ts'
 import { neverWentDown } from '../state/node-progress.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -31,8 +32,9 @@ export function givenBack(facts: RunFacts, { entry, member, beforeStop, change }
 }
 
 /**
- * Withdraws a node from the batch if Pending pods need it during a pause, if a long job has appeared on it, or if its
- * drain is blocked and other nodes can go first. It is uncordoned like a skipped node, but a later batch takes it again.
+ * Withdraws a node from the batch if Pending pods need it during a pause, if a long job or the only copy of a volume has
+ * appeared on it, or if its drain is blocked and other nodes can go first. It is uncordoned like a skipped node, but a
+ * later batch may take it again.
  */
 export function withdrawn(facts: RunFacts, { entry, member, beforeStop }: StepView): StepView | undefined {
   const cause = beforeStop && entry.stopRequestedAt === undefined ? whyToWithdraw(facts, member) : undefined
@@ -44,8 +46,8 @@ export function withdrawn(facts: RunFacts, { entry, member, beforeStop }: StepVi
 function whyToWithdraw(facts: RunFacts, member: ClusterNode | undefined): string | undefined {
   const cause = reasonToGiveBack(facts)
   if (cause !== undefined) return `pods wait for it and ${cause}`
-  const jobs = member && jobsProblem(facts, [member])
-  if (jobs !== undefined) return jobs.message
+  const problem = member && (dataAtRisk(facts.observed, [member]) ?? jobsProblem(facts, [member]))
+  if (problem !== undefined) return problem.message
   return member && isBlockedBeforeOthers(facts, member)
     ? 'its drain is blocked, and other nodes can go first'
     : undefined
