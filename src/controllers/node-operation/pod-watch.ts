@@ -108,7 +108,7 @@ export class PodWatch {
     this.#record = recordGaps(
       facts,
       { ...record, watchedUntil },
-      this.#events ?? (hasBegun(facts.lock) ? undefined : []),
+      this.#events ?? (hasBegun(facts.lock, record) ? undefined : []),
       this.#history,
     )
     this.#events = []
@@ -149,9 +149,11 @@ export class PodWatch {
 
 /**
  * Reports whether an operation has started its first batch. Before that, missing pod events are not recorded as an
- * unwatched period, because an operation may start before the caches have synced.
+ * unwatched period, because an operation may start before the caches have synced. A run that was killed in its first
+ * batch resumes without that batch if the nodes are done. Its record has then been kept for a while.
  */
-const hasBegun = ({ batch, batches }: OperationLock): boolean => (batch ?? batches) !== undefined
+const hasBegun = ({ batch, batches, done = 0, startedAt }: OperationLock, { watchedUntil }: GapRecord): boolean =>
+  (batch ?? batches) !== undefined || (done > 0 && momentOf(watchedUntil, 0) > momentOf(startedAt, 0))
 
 const hasStoppedItself = ({ type, object }: Change<TrimmedPod>): boolean =>
   type !== 'DELETED' && !isDeleting(object) && (object.spec?.restartPolicy ?? 'Always') !== 'Always'
