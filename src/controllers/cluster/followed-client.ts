@@ -77,7 +77,7 @@ export interface FollowedClient {
   onLapse(listener: LapseListener): () => void
 }
 
-type LapseListener = (type: ResourceType, heardAt: number) => void
+type LapseListener = (type: ResourceType) => void
 
 /** Tracks the successive watches of one informer. */
 class FollowedWatch {
@@ -110,7 +110,7 @@ class FollowedWatch {
     if (this.#isRelisting) return
     this.#mustRelist = true
     this.#ending.abort()
-    for (const listener of this.#shared.listeners) listener(this.#type, this.heardAt)
+    for (const listener of this.#shared.listeners) listener(this.#type)
   }
 
   async *run<T extends KubeObject>(

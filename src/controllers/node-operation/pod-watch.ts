@@ -47,13 +47,10 @@ export class PodWatch {
   /** The pod events since the gap record was last updated. Undefined if some events were missed. */
   #events: PodEvent[] | undefined
   #history: PodEvent[] = []
-  /**
-   * The time of the pod watch's last event before the watch was found to be broken. The period since then was wrongly
-   * recorded as quiet, and must be counted as unwatched.
-   */
-  #unwatchedSince: number | undefined
   #preempted: { readonly at: number; readonly pod: TrimmedPod }[] = []
   #record: GapRecord | undefined
+  /** Whether an earlier process has begun the record. */
+  #isInherited = false
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -84,33 +81,32 @@ export class PodWatch {
     this.#follow(session)
     if (lock?.uid !== operation.metadata.uid) {
       this.#events = session && []
-      this.#unwatchedSince = undefined
       return {}
     }
+    if (this.#record === undefined) this.#isInherited = operation.status?.gaps !== undefined
     this.#record ??= operation.status?.gaps ?? recordFromTotals(lock)
     if (!session?.isCurrent() || observed.scheduling === undefined) return { gaps: this.#record }
     // IMPORTANT: the pods are taken from the cache again, because they must match the buffered events exactly. The
     // observation has awaited other reads since it listed them.
     const scheduling = { ...observed.scheduling, pods: podsToPlanWith(session.pods) }
-    this.#update(runFacts({ ...observed, scheduling }, lock, now), this.#record)
+    this.#update(runFacts({ ...observed, scheduling }, lock, now), this.#record, session.heardAt(PODS))
     this.#preempted = this.#preempted.filter(({ at }) => now - at < PREEMPTION_MS)
     return { scheduling, gaps: this.#record, preempted: this.#preempted.map(({ pod }) => pod) }
   }
 
-  #update(facts: RunFacts, record: GapRecord): void {
+  #update(facts: RunFacts, record: GapRecord, heardAt: number): void {
     if (unreadableWorkloads(facts) !== undefined) return
-    const since = Math.max(this.#unwatchedSince ?? facts.now, momentOf(facts.lock.startedAt, 0))
-    const watchedUntil = new Date(Math.min(since, momentOf(record.watchedUntil, since))).toISOString()
-    this.#unwatchedSince = undefined
     this.#history = [...this.#history, ...(this.#events ?? [])]
       .filter(({ at }) => facts.now - at < HISTORY_MS)
       .slice(-MAX_EVENTS)
-    this.#record = recordGaps(
-      facts,
-      { ...record, watchedUntil },
-      this.#events ?? (hasBegun(facts.lock, record) ? undefined : []),
-      this.#history,
-    )
+    const events = this.#events ?? (hasBegun(facts.lock, this.#isInherited) ? undefined : [])
+    // A silent watch may be broken, and this process may end before it finds out. So the record is complete only up to
+    // the last time that the watch delivered anything.
+    const watchedUntil = Math.min(facts.now, Math.max(heardAt, momentOf(facts.lock.startedAt, 0)))
+    this.#record = {
+      ...recordGaps(facts, record, events, this.#history),
+      watchedUntil: new Date(watchedUntil).toISOString(),
+    }
     this.#events = []
   }
 
@@ -123,10 +119,8 @@ export class PodWatch {
     if (session === undefined || session.pods === this.#source?.pods) return
     this.stop()
     const stopEvents = session.pods.on((change) => this.#see(change))
-    const stopLapses = session.onLapse((type, heardAt) => {
-      if (type.plural !== PODS.plural) return
-      this.#events = undefined
-      this.#unwatchedSince ??= heardAt
+    const stopLapses = session.onLapse((type) => {
+      if (type.plural === PODS.plural) this.#events = undefined
     })
     const stop = (): void => {
       stopEvents()
@@ -150,10 +144,10 @@ export class PodWatch {
 /**
  * Reports whether an operation has started its first batch. Before that, missing pod events are not recorded as an
  * unwatched period, because an operation may start before the caches have synced. A run that was killed in its first
- * batch resumes without that batch if the nodes are done. Its record has then been kept for a while.
+ * batch resumes without that batch if the nodes are done.
  */
-const hasBegun = ({ batch, batches, done = 0, startedAt }: OperationLock, { watchedUntil }: GapRecord): boolean =>
-  (batch ?? batches) !== undefined || (done > 0 && momentOf(watchedUntil, 0) > momentOf(startedAt, 0))
+const hasBegun = ({ batch, batches, done = 0 }: OperationLock, isInherited: boolean): boolean =>
+  (batch ?? batches) !== undefined || (isInherited && done > 0)
 
 const hasStoppedItself = ({ type, object }: Change<TrimmedPod>): boolean =>
   type !== 'DELETED' && !isDeleting(object) && (object.spec?.restartPolicy ?? 'Always') !== 'Always'
