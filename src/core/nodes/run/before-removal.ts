@@ -17,6 +17,7 @@ import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
 import { createdAt, isStarting } from '../availability/pod-health.ts'
 import { podState } from '../availability/pod-state.ts'
+import { MAX_WAIT_BESIDE_PENDING_MS } from '../availability/proof/proof.ts'
 import { strandedProblem } from '../availability/recovery.ts'
 import { creationRefusal } from '../availability/refusals/refusals.ts'
 import { lastDaemonsProblem } from '../availability/served-daemons.ts'
@@ -84,12 +85,6 @@ function keepMachine(facts: RunFacts, problem: Problem): NextStep {
   if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
   return { step: 'Draining', waits: `its machine is kept: ${problem.message}`, forPods: true }
 }
-
-/**
- * How long a machine is kept for unready workloads while other pods wait for its replacement. The unready ones may
- * depend on those that wait, so keeping the machine until `nodeTimeout` could prolong an outage.
- */
-const MAX_WAIT_BESIDE_PENDING_MS = 300_000
 
 /**
  * Returns a problem while a workload that had a crashing pod is starting a successor. Its number of Ready pods does not

@@ -21,7 +21,7 @@ import type { ClusterNode } from '../../model.ts'
 import { serviceChecks } from '../../state/checks.ts'
 import { isFailedReplacement } from '../../state/ledger.ts'
 import type { Problem } from '../../state/problem.ts'
-import { momentOf, nodeDeadline, type RunFacts } from '../../state/run-facts.ts'
+import { drainStart, momentOf, nodeDeadline, type RunFacts } from '../../state/run-facts.ts'
 import { letsPodsWait } from '../../state/surge.ts'
 import { isSuspect } from '../../state/suspect.ts'
 import { displacedPods } from '../evicted-pods.ts'
@@ -35,7 +35,15 @@ import { disturbedWorkloads, healthOfPod, needsBatch, workloadHealth } from '../
 import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf, podsOfController } from '../workloads.ts'
 import { failingOnTargets, movedControllers, unreadyOnTargets } from './moved-pods.ts'
 import { checksTargets, testedTargets } from './targets.ts'
-import { hasTrials, isWitness, provingNodes, untriedOfBatch, witnessesOf, workloadsOnTrial } from './untried.ts'
+import {
+  hasReadyWitness,
+  hasTrials,
+  isWitness,
+  provingNodes,
+  untriedOfBatch,
+  witnessesOf,
+  workloadsOnTrial,
+} from './untried.ts'
 
 /** The default soak time as a fraction of the time that a batch takes. It is small so that the soak adds little to a rollout. */
 const SOAK_SHARE = 0.1
@@ -217,11 +225,25 @@ export function openTrialProblem(facts: RunFacts): Problem | undefined {
 }
 
 /**
- * Keeps a machine that would go for good until a running soak is over. Pods that wait for the batch rule out a wait for
- * pods to become Ready, but a soak ends by itself.
+ * How long a machine is kept for unready workloads while other pods wait for its replacement. The unready ones may
+ * depend on those that wait, so keeping the machine until `nodeTimeout` could prolong an outage.
  */
-const soakBesideWaitingPods = (facts: RunFacts, isDrained: boolean): Problem | undefined =>
-  isDrained && facts.profile.fate !== 'Returns' && podsOnTrial(facts).length > 0 ? soakProblem(facts) : undefined
+export const MAX_WAIT_BESIDE_PENDING_MS = 300_000
+
+/**
+ * Keeps a machine that would go for good until a running soak is over. Pods that wait for the batch rule out a wait for
+ * pods to become Ready, but a soak ends by itself. A soak begins only when every workload on trial has a Ready pod, and
+ * the machine is kept for a limited time for that too.
+ */
+function soakBesideWaitingPods(facts: RunFacts, isDrained: boolean): Problem | undefined {
+  if (!isDrained || facts.profile.fate === 'Returns' || podsOnTrial(facts).length === 0) return undefined
+  const isDelayed =
+    facts.now < drainStart(facts) + MAX_WAIT_BESIDE_PENDING_MS &&
+    !workloadsOnTrial(facts).every((workload) => hasReadyWitness(facts, workload))
+  return (
+    soakProblem(facts) ?? (isDelayed ? { reason: NodeReason.PodsNotReady, message: describeTrial(facts) } : undefined)
+  )
+}
 
 /**
  * Returns why the batch must wait for evidence that pods run on the nodes changed so far, or undefined if it need not

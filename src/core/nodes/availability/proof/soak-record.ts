@@ -12,12 +12,11 @@ import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS } from '../../state/step.ts'
 import { bounded } from '../../state/stored-lists.ts'
 import { createdAt } from '../pod-health.ts'
-import type { Workload } from '../workloads.ts'
 import { isReadyPod, workloadRecords } from '../workloads.ts'
 import { failingOnTargets, unreadyOnTargets } from './moved-pods.ts'
 import { isTrialOverdue, lacksProof, MAX_EXTRA_SOAKS, nodesOfProof, podsOnTrial, soakingPod, soakMs } from './proof.ts'
 import { checksTargets, inheritsTargets, lateReplacements, testedTargets } from './targets.ts'
-import { hasTrials, witnessesOf, workloadsOnTrial } from './untried.ts'
+import { hasReadyWitness, hasTrials, witnessesOf, workloadsOnTrial } from './untried.ts'
 
 const NO_SOAK = { soakingPod: undefined, soakUntil: undefined, soakCovers: undefined }
 
@@ -105,9 +104,6 @@ function isInterrupted(facts: RunFacts, { soakCovers, soakUntil }: OperationLock
     return covered.length > 0 ? !covered.some((pod) => isReadyPod(facts, pod)) : recoveredAt > startedAt
   })
 }
-
-const hasReadyWitness = (facts: RunFacts, workload: Workload): boolean =>
-  witnessesOf(facts, workload).some((pod) => isReadyPod(facts, pod))
 
 const newestOnTrial = (facts: RunFacts): string =>
   formatTimestamp(podsOnTrial(facts).reduce((at, pod) => Math.max(at, createdAt(pod)), 0))

@@ -54,6 +54,9 @@ export const witnessesOf = memoizePair((facts: RunFacts, { pods }: Workload): Tr
   pods.filter((pod) => isWitness(facts, pod) && (isReadyPod(facts, pod) || awaitedPods(facts).has(pod))),
 )
 
+export const hasReadyWitness = (facts: RunFacts, workload: Workload): boolean =>
+  witnessesOf(facts, workload).some((pod) => isReadyPod(facts, pod))
+
 /** Returns true if a Service selects the workload, and the operation answers for its pods. */
 export function isServed(facts: RunFacts, workload: Workload): boolean {
   const pod = workload.pods.find(needsNewPlace)
