@@ -248,9 +248,10 @@ export class Observer {
     if (why && !isBusy) this.#report('Harm', `${node} is cordoned although ${why}`)
     if (isBusy || pods.some((pod) => !isReady(pod) && this.#short().includes(this.#appOf(pod)!))) return
     for (const { name } of this.#short()) this.#report('Harm', `${name}: ${node} is cordoned while it is short`)
-    // The hook of a replaced node runs on its replacement, which may be given up if it has never taken a pod.
+    // The hook of a replaced node runs on its replacement, which may be given up if it is closed or has never taken a pod.
+    const isClosed = this.faults.some((fault) => fault instanceof ClosedNodes && fault.affects(node))
     const isFailedReplacement =
-      isReplaced(this.course.fate) && this.course.targets.has(node) && !pods.some(this.#isTenant)
+      isReplaced(this.course.fate) && this.course.targets.has(node) && (isClosed || !pods.some(this.#isTenant))
     if (this.#failedHooks.has(node) || isFailedReplacement) return
     for (const other of this.#failedHooks)
       this.#report('Harm', `hook: ${node} is cordoned while the hook of ${other} is owed`)
