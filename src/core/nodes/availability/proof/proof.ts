@@ -36,7 +36,7 @@ import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf, podsOfContr
 import { failingOnTargets, movedControllers, unreadyOnTargets } from './moved-pods.ts'
 import { checksTargets, testedTargets } from './targets.ts'
 import {
-  hasReadyWitness,
+  areTrialsReady,
   hasTrials,
   isWitness,
   provingNodes,
@@ -237,9 +237,7 @@ export const MAX_WAIT_BESIDE_PENDING_MS = 300_000
  */
 function soakBesideWaitingPods(facts: RunFacts, isDrained: boolean): Problem | undefined {
   if (!isDrained || facts.profile.fate === 'Returns' || podsOnTrial(facts).length === 0) return undefined
-  const isDelayed =
-    facts.now < drainStart(facts) + MAX_WAIT_BESIDE_PENDING_MS &&
-    !workloadsOnTrial(facts).every((workload) => hasReadyWitness(facts, workload))
+  const isDelayed = facts.now < drainStart(facts) + MAX_WAIT_BESIDE_PENDING_MS && !areTrialsReady(facts)
   return (
     soakProblem(facts) ?? (isDelayed ? { reason: NodeReason.PodsNotReady, message: describeTrial(facts) } : undefined)
   )

@@ -16,7 +16,7 @@ import { isReadyPod, workloadRecords } from '../workloads.ts'
 import { failingOnTargets, unreadyOnTargets } from './moved-pods.ts'
 import { isTrialOverdue, lacksProof, MAX_EXTRA_SOAKS, nodesOfProof, podsOnTrial, soakingPod, soakMs } from './proof.ts'
 import { checksTargets, inheritsTargets, lateReplacements, testedTargets } from './targets.ts'
-import { hasReadyWitness, hasTrials, witnessesOf, workloadsOnTrial } from './untried.ts'
+import { areTrialsReady, hasTrials, witnessesOf, workloadsOnTrial } from './untried.ts'
 
 const NO_SOAK = { soakingPod: undefined, soakUntil: undefined, soakCovers: undefined }
 
@@ -124,8 +124,7 @@ function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   if (!hasTrials(facts) || isTrialOverdue(facts)) return withoutSoak(lock)
   const pod = soakingPod(facts) ?? podsOnTrial(facts)[0]
   const until = momentOf(lock.soakUntil, 0)
-  const areAllReady = workloadsOnTrial(facts).every((workload) => hasReadyWitness(facts, workload))
-  if (pod === undefined || !areAllReady) return awaitsSuccessor(facts, lock) ? lock : withoutSoak(lock)
+  if (pod === undefined || !areTrialsReady(facts)) return awaitsSuccessor(facts, lock) ? lock : withoutSoak(lock)
   if (!goesOn(facts, lock)) return withStartedSoak(facts, lock, pod)
   if (facts.now >= until && mayAcceptProof(facts, lock)) return withPassedSoak(facts, lock)
   return { ...lock, soakingPod: pod.metadata.uid }

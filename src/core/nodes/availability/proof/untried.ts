@@ -54,9 +54,6 @@ export const witnessesOf = memoizePair((facts: RunFacts, { pods }: Workload): Tr
   pods.filter((pod) => isWitness(facts, pod) && (isReadyPod(facts, pod) || awaitedPods(facts).has(pod))),
 )
 
-export const hasReadyWitness = (facts: RunFacts, workload: Workload): boolean =>
-  witnessesOf(facts, workload).some((pod) => isReadyPod(facts, pod))
-
 /** Returns true if a Service selects the workload, and the operation answers for its pods. */
 export function isServed(facts: RunFacts, workload: Workload): boolean {
   const pod = workload.pods.find(needsNewPlace)
@@ -90,6 +87,10 @@ export const untriedOfBatch = (facts: RunFacts): Workload[] =>
 export const workloadsOnTrial = memoize((facts: RunFacts): Workload[] =>
   untriedOfBatch(facts).filter((workload) => witnessesOf(facts, workload).length > 0),
 )
+
+/** Returns true if every workload on trial has a Ready pod on a target, without which no soak runs. */
+export const areTrialsReady = (facts: RunFacts): boolean =>
+  workloadsOnTrial(facts).every((workload) => witnessesOf(facts, workload).some((pod) => isReadyPod(facts, pod)))
 
 const servedWorkloads = memoize((_observation: SchedulingFacts): { all?: Workload[] } => ({}))
 
