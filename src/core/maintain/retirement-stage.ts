@@ -13,9 +13,9 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { fnv1a32 } from '../../base/fnv.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isStartingUp } from '../nodes/limits/joining.ts'
 import type { NewNode } from '../nodes/state/in-service.ts'
 import { barrierId, barrierIdsOf, whyNotInService } from '../nodes/state/in-service.ts'
-import { momentOf } from '../nodes/state/run-facts.ts'
 import { CORDON_TAINT } from '../placement/taints.ts'
 import { type Circumstances, hasSucceeded, type Stage, stageOf } from './command-stage.ts'
 import { currentBootId, isChosen } from './node-changes.ts'
@@ -27,23 +27,6 @@ const idOf = ({ metadata }: Node): number => fnv1a32(metadata.uid)
 /** Whether this is the Node for which the command was started, and not a replacement with the same name. */
 export const isSubjectOf = ({ retirement }: CommandRecord, node: Node): boolean =>
   retirement === undefined || retirement.id === idOf(node)
-
-/**
- * A kubelet sets the Ready condition to False when it registers. A change to False within this time after the Node's
- * creation is taken to be that first one.
- */
-const REGISTRATION_MS = 60_000
-
-/**
- * Returns true if the node appears to have registered and not yet become Ready. A node whose kubelet has stopped
- * reporting counts as down instead.
- */
-function isJoining({ metadata, status }: Node): boolean {
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready')
-  if (ready === undefined) return true
-  const ageMs = momentOf(ready.lastTransitionTime, 0) - momentOf(metadata.creationTimestamp, 0)
-  return ready.status === 'False' && ageMs <= REGISTRATION_MS
-}
 
 const arrivals = memoize((seen: readonly number[]) => new Map(seen.map((id, index) => [id, index])))
 
@@ -70,7 +53,8 @@ export function retirementStageOf(
 
 function stayingStage(record: RunRecord, node: Node, startedAt: number): Stage {
   const stage = { state: 'Running', command: { stage: 'NotChosen' } } as const
-  if (isRetired(node) || (isJoining(node) && !isControlNode(node))) return { ...stage, unmanaged: true }
+  const isJoining = isStartingUp({ conditions: node.status?.conditions, createdAt: node.metadata.creationTimestamp })
+  if (isRetired(node) || (isJoining && !isControlNode(node))) return { ...stage, unmanaged: true }
   if (!record.options.retirement?.replaces) return { ...stage, command: { ...stage.command, trialSince: startedAt } }
   const seenAtFirst = record.seenAtStart ?? seenAtCommands(record.commands)[0]
   const isNew = seenAtFirst !== undefined && isNewSince(record, seenAtFirst, node)
