@@ -8,6 +8,7 @@ import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { NO_PROOF } from '../nodes/availability/proof/soak-record.ts'
+import { sameStatus } from '../status-equality.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
 import { currentBootId, nodesByName } from './node-changes.ts'
 import {
@@ -174,3 +175,14 @@ export function resumedStatus(
   })
   return { ...record.cluster, state: 'Updating', operation }
 }
+
+/**
+ * Returns true if the controller's statuses have to be copied into the record. A resume cannot reconstruct the
+ * ManagedCluster's status or the gaps, so those do not wait until a copy is due.
+ */
+export function needsCopy(record: RunRecord, { cluster, operation }: Statuses, isDue: boolean): boolean {
+  if (cluster !== record.cluster) return true
+  return isDue ? operation !== record.operation : !sameStatus(operation?.gaps?.items, record.operation?.gaps?.items)
+}
+
+type Statuses = { readonly [Key in 'cluster' | 'operation']: RunRecord[Key] | undefined }

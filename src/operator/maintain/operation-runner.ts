@@ -15,7 +15,7 @@ import { describeEnding, type RunCheck, renderCheck } from '../../core/maintain/
 import { withFinishedNodes } from '../../core/maintain/command-stage.ts'
 import { hasRebooted } from '../../core/maintain/node-changes.ts'
 import type { CommandOutcome, RunRecord } from '../../core/maintain/record.ts'
-import { resumedStatus } from '../../core/maintain/resume.ts'
+import { needsCopy, resumedStatus } from '../../core/maintain/resume.ts'
 import { isSubjectOf } from '../../core/maintain/retirement-stage.ts'
 import { renderCluster, renderOperation, requestOf } from '../../core/maintain/run-objects.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
@@ -75,7 +75,7 @@ const checkRunner =
 const { namespace } = MAINTAINED_CLUSTER
 /** How often the operation's status is written. Writes are cheap in memory, and progress lines should keep up with the commands' output. */
 const STATUS_INTERVAL_MS = 200
-/** How often the record is saved if only the NodeOperation's status has changed. A change of the ManagedCluster's status does not wait. */
+/** How often the record is saved for changes that can wait, such as a new message. */
 const COPY_INTERVAL_MS = 5_000
 const SYNC_POLL_MS = 50
 
@@ -254,7 +254,7 @@ export class OperationRunner {
     const { store, clock } = this.#options
     const { status } = this.cluster
     const isDue = this.#halting.signal.aborted || clock.monotonic() >= this.#copiedAt + COPY_INTERVAL_MS
-    if (status !== store.record.cluster || (isDue && this.operation?.status !== store.record.operation)) {
+    if (needsCopy(store.record, { cluster: status, operation: this.operation?.status }, isDue)) {
       this.#copiedAt = clock.monotonic()
       const { batch, daemons } = status?.operation ?? {}
       const lastBatch =
