@@ -25,7 +25,7 @@ import { cordonedNode, uncordonedNode } from './future-nodes.ts'
 import type { Judgement, PlacementNode, PodPlacement, Preemption, SchedulingFacts } from './model.ts'
 import { affinityOf } from './pod-affinity.ts'
 import { append } from './pod-index.ts'
-import { findPreemption } from './preemption.ts'
+import { findPreemption, isPlaceholder } from './preemption.ts'
 import { createShortlister } from './shortlist.ts'
 import { type Host, type Resident, requestsOfResident, type Snapshot, snapshotOf } from './snapshot.ts'
 import { hardSpreadOf } from './topology-spread.ts'
@@ -91,6 +91,7 @@ interface Mover {
   readonly from: Host
   judgement: Judgement
   preemption?: Preemption
+  placeholders?: TrimmedPod[]
   needsRoom?: boolean
 }
 
@@ -206,6 +207,7 @@ function preemptFor(
       const { host, leaving, harm } = found
       mover.preemption = { victims: found.victims, harm }
       if (harm !== undefined) return []
+      mover.placeholders = leaving.map(({ pod }) => pod).filter(isPlaceholder)
       for (const resident of leaving) snapshot.move(resident, undefined)
       for (const pod of found.victims) taken.add(pod)
       snapshot.move(mover.resident, host)
@@ -289,8 +291,13 @@ function overBudget({ judgement, resident }: Mover, limit: string, { budgetsMayO
   return { ...judgement, reason: `${reason}, so the drain fails unless the budget is lifted` }
 }
 
-function placementOf({ resident: { pod }, from, judgement, preemption, needsRoom }: Mover): PodPlacement {
-  const identity = { pod: podName(pod), controllerUid: controllerOf(pod)?.uid ?? '', from: from.node.metadata.name }
+function placementOf({ resident: { pod }, from, judgement, preemption, placeholders, needsRoom }: Mover): PodPlacement {
+  const identity = {
+    pod: podName(pod),
+    controllerUid: controllerOf(pod)?.uid ?? '',
+    from: from.node.metadata.name,
+    ...(placeholders?.length && { placeholders }),
+  }
   if (needsRoom) return { ...identity, verdict: 'Fits', reason: 'room is made for it first', needsRoom: pod }
   if (!preemption?.victims.length) return { ...identity, ...judgement }
   return {

@@ -7,6 +7,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { DRAIN_LABELS, needsNewPlace } from '../../drain/filters.ts'
 import { ownerName, podName, podsByController } from '../../drain/pod.ts'
+import { servicesOf } from '../../drain/services.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import { whyHeld } from '../availability/blocking-pods.ts'
@@ -195,6 +196,12 @@ export function victimsOf(facts: RunFacts, { placements }: DrainedTogether): Tri
   const blocked = podsWithoutRoom(facts, placements)
   return placements.flatMap((one) => (one.preemption && !blocked.includes(one) ? one.preemption.victims : []))
 }
+
+/** Returns the pods of negative priority that the batch's pods will preempt, and that a Service selects. Their loss is a gap too. */
+export const servedPlaceholders = ({ observed }: RunFacts, { placements }: DrainedTogether): TrimmedPod[] =>
+  placements
+    .flatMap(({ placeholders = [] }) => placeholders)
+    .filter((pod) => servicesOf(pod, observed.scheduling?.services).length > 0)
 
 export const preemptedWhole = (facts: RunFacts, victims: readonly TrimmedPod[]): ForeseenGap[] =>
   victims

@@ -1,5 +1,6 @@
 /** Adds pods and volumes to a dry-run plan: where pods would move, which would fit nowhere, and what could not be judged. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../placement/model.ts'
 import { unlocatedVolumes } from '../../placement/only-copies.ts'
@@ -29,7 +30,7 @@ export function withPods(
   const message = `${someOf(pods)}: no node would have room`
   return {
     ...node,
-    pods: own.map(({ from: _node, controllerUid: _controller, preemption: _victims, needsRoom: _pod, ...pod }) => pod),
+    pods: own.map(({ pod, verdict, to, reason }) => omitUndefined({ pod, verdict, to, reason })),
     findings: [
       ...(pods.length === 0 ? [] : [{ pods, blocks, message }]),
       ...own

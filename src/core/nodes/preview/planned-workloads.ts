@@ -31,6 +31,7 @@ import {
   failovers,
   forecast,
   preemptedWhole,
+  servedPlaceholders,
   soleDaemons,
   undrained,
   victimsOf,
@@ -69,6 +70,7 @@ export function* foresee(facts: RunFacts, batches: readonly DrainedTogether[]): 
     ...soleDaemons(facts, pods),
     ...(yield* mapInSteps(podsByNode, (own) => failovers(facts, own))).flat(),
     ...victims.flatMap((own) => preemptedWhole(facts, own)),
+    ...batches.flatMap((batch) => preemptedWhole(facts, servedPlaceholders(facts, batch))),
   ]
   return {
     pods,
