@@ -16,7 +16,7 @@ import { isReadyPod, workloadRecords } from '../workloads.ts'
 import { failingOnTargets, unreadyOnTargets } from './moved-pods.ts'
 import { isTrialOverdue, lacksProof, MAX_EXTRA_SOAKS, nodesOfProof, podsOnTrial, soakingPod, soakMs } from './proof.ts'
 import { checksTargets, inheritsTargets, lateReplacements, testedTargets } from './targets.ts'
-import { areTrialsReady, hasTrials, witnessesOf, workloadsOnTrial } from './untried.ts'
+import { areTrialsReady, hasTrials, isWitness, untriedOfBatch, witnessesOf, workloadsOnTrial } from './untried.ts'
 
 const NO_SOAK = { soakingPod: undefined, soakUntil: undefined, soakCovers: undefined }
 
@@ -130,12 +130,21 @@ function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   return { ...lock, soakingPod: pod.metadata.uid }
 }
 
+/**
+ * Returns true if an untried workload has only a starting pod on a target, because its pod on trial was deleted. Its
+ * trial stays undecided, and would never be given up if each soak of other workloads restarted that time.
+ */
+const hasMissedSoak = (facts: RunFacts): boolean =>
+  untriedOfBatch(facts).some(
+    (workload) => witnessesOf(facts, workload).length === 0 && workload.pods.some((pod) => isWitness(facts, pod)),
+  )
+
 function withPassedSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   const overrunMs = facts.now - momentOf(lock.soakUntil, facts.now)
   return omitUndefined<OperationLock>({
     ...withoutSoak(lock),
     proven: true,
-    trialSince: undefined,
+    trialSince: hasMissedSoak(facts) ? lock.trialSince : undefined,
     triedUntil: [lock.triedUntil ?? '', newestOnTrial(facts)].sort()[1],
     isUnchecked: lock.isUnchecked || areChecksSuspended(facts) || undefined,
     // The failures of the first soak still count for the one that follows its drain.
