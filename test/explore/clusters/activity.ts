@@ -79,7 +79,9 @@ function rebalance(api: FakeApiServer, clock: Clock, name: string, seconds: numb
 const isUnschedulable = ({ spec, status }: Stored): boolean =>
   !spec.nodeName && status.conditions?.some(({ reason }: Stored) => reason === 'Unschedulable')
 
-function milliCpuOf({ spec }: Stored): number {
+export const WORKER_MILLI_CPU = 4000
+
+export function milliCpuOf({ spec }: Stored): number {
   const cpu = spec.containers[0].resources?.requests?.cpu ?? '0'
   return Number.parseInt(cpu, 10) * (cpu.endsWith('m') ? 1 : 1000)
 }
@@ -96,7 +98,7 @@ function victimsOn(api: FakeApiServer, node: Stored, pod: Stored): Stored[] | un
   const lower = residents.filter(({ spec }) => (spec.priority ?? 0) < pod.spec.priority)
   for (let count = 1; count <= lower.length; count++) {
     const staying = [pod, ...residents.filter((one) => !lower.slice(0, count).includes(one))]
-    if (staying.reduce((sum, one) => sum + milliCpuOf(one), 0) <= 4000) return lower.slice(0, count)
+    if (staying.reduce((sum, one) => sum + milliCpuOf(one), 0) <= WORKER_MILLI_CPU) return lower.slice(0, count)
   }
   return undefined
 }

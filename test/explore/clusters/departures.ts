@@ -3,10 +3,11 @@
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { parseDuration } from '../../../src/api/duration.ts'
+import { milliCpuOf, WORKER_MILLI_CPU } from './activity.ts'
 import { closedGate } from './admission.ts'
 import { isReady, podsOfApp, type Stored } from './api-server.ts'
 import { isCordonedByKobe, isDaemon } from './course.ts'
-import type { FaultContext, Result } from './node-faults.ts'
+import { type FaultContext, names, type Result } from './node-faults.ts'
 import { holdsOnlyCopy, VOLUME } from './only-copy.ts'
 import { type App, appsOf, isSteady, soakTimeOf } from './scenario.ts'
 import { chosenWorkers, endsMachines, letsPodsWait } from './ways.ts'
@@ -168,7 +169,26 @@ export class Departures {
     if (message.includes('untolerated taint') && scenario.ingredients.some(({ closesNodes }) => closesNodes))
       return true
     if (message.includes(VOLUME) && chosen.some((node) => holdsOnlyCopy(api, node))) return true
-    return !letsPodsWait(course.fate) && chosen.flatMap((node) => this.#podsOn(node)).some(hasNoPlace)
+    const leaving = api.all(PODS).filter(({ spec }) => chosen.includes(spec.nodeName))
+    const named = leaving.filter(({ metadata }) => names(message, `default/${metadata.labels?.app}`))
+    if (named.some((pod) => isDaemon(pod) && isReady(pod) && !this.#hasStayingSibling(pod))) return true
+    if (letsPodsWait(course.fate)) return false
+    return chosen.flatMap((node) => this.#podsOn(node)).some(hasNoPlace) || named.some((pod) => this.#isTooLarge(pod))
+  }
+
+  #hasStayingSibling({ metadata }: Stored): boolean {
+    const { api, scenario } = this.#context
+    return podsOfApp(api, metadata.labels.app).some(
+      (one) => isReady(one) && !chosenWorkers(scenario).includes(one.spec.nodeName),
+    )
+  }
+
+  /** Returns true if no staying node has the CPU that the pod requests. */
+  #isTooLarge(pod: Stored): boolean {
+    const { api, scenario } = this.#context
+    const staying = api.all(NODES).filter(({ metadata }) => !chosenWorkers(scenario).includes(metadata.name))
+    const usedOn = (node: string): number => this.#podsOn(node).reduce((sum, one) => sum + milliCpuOf(one), 0)
+    return staying.every(({ metadata }) => usedOn(metadata.name) + milliCpuOf(pod) > WORKER_MILLI_CPU)
   }
 
   /** Judges an operation that has ended, with all its kills and resumes. */

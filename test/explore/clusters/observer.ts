@@ -53,6 +53,9 @@ const isPreempted = ({ status }: Stored): boolean =>
 const lacksRoom = ({ status }: Stored): boolean =>
   status?.conditions?.some(({ reason }: Stored) => reason === 'Unschedulable')
 
+const hasFailedTwice = ({ status }: Stored): boolean =>
+  status.containerStatuses?.some(({ restartCount, state }: Stored) => restartCount >= (state.running ? 2 : 1))
+
 const isBudgeted = ({ budget }: App): boolean => budget !== undefined && !budget.onlyFirstPod
 
 export class Observer {
@@ -81,6 +84,8 @@ export class Observer {
   #isEntangled = false
   /** By app: the nodes from which the pods that it lacks were evicted. */
   readonly #evictedFrom = new Map<App, Set<string>>()
+  /** Apps that crash everywhere, but whose evicted pod was too new to show it. */
+  readonly #seemedSound = new Set<App>()
   #failovers = 0
   readonly #changed = new Set<App>()
   /** What tenants have changed since a node was last removed, which is when a rotation orders the next machine. */
@@ -151,6 +156,7 @@ export class Observer {
   #evicted(pod: Stored): void {
     const app = this.#appOf(pod)
     if (app?.kind === 'Job') this.#interrupted.add(app)
+    if (app?.flaps && !hasFailedTwice(pod)) this.#seemedSound.add(app)
     if (app === undefined || app.kind === 'Job' || isDaemon(pod) || app.flaps || !isReady(pod)) return
     if (isPrimary(pod)) this.#failedOver(app)
     this.#lost(app, pod, this.#harmOfEviction(app, pod))
@@ -303,6 +309,7 @@ export class Observer {
     const isAllOrNothing = profileOf(this.#scenario).isAllOrNothing && free.length < undone.length
     if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
     if (this.#isHeldByDaemon(frozen || message) || this.#hasLostReplacement(frozen) || this.#mayStopByFault()) return
+    if (this.#isHeldByApp(frozen || message)) return
     // A dead node may boot and still not return.
     const isSound = (node: Stored): boolean => isReady(node) && !holdsOnlyCopy(this.#api, node.metadata.name)
     const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isSound)
@@ -320,6 +327,12 @@ export class Observer {
   /** A new node cannot run the old revision of a DaemonSet, and may not take pods without it. The result must name the DaemonSet. */
   #isHeldByDaemon = (message: string): boolean =>
     isReplaced(this.course.fate) && [...this.#changed].some(({ name }) => message.includes(`DaemonSet default/${name}`))
+
+  /** The result names an app that crashes everywhere without Kobe knowing beforehand, or a webhook that cannot admit its own pods. */
+  #isHeldByApp = (message: string): boolean =>
+    [...[...this.#seemedSound].map(({ name }) => name), closedGate(this.#api) ?? []]
+      .flat()
+      .some((name) => names(message, `default/${name}`))
 
   /** Why the node must not even be cordoned. */
   #whyUntouchable(node: string): string | undefined {
