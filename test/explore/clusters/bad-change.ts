@@ -4,7 +4,7 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { isPoweredOff, isReady, podsOfApp, type Stored } from './api-server.ts'
 import { isDaemon } from './course.ts'
-import { type FaultContext, nodeTimeoutMs, type Result } from './node-faults.ts'
+import { type FaultContext, names, nodeTimeoutMs, type Result } from './node-faults.ts'
 import { type App, appsOf, FAILURES, type Ingredient, isSteady } from './scenario.ts'
 import { REPAIRED, scripted } from './tenants.ts'
 import { letsPodsWait, profileOf } from './ways.ts'
@@ -12,6 +12,8 @@ import { letsPodsWait, profileOf } from './ways.ts'
 export const SUSPECTED_BY = 'kobe.kunobi.ninja/suspected-by'
 
 const STOP_LAG_MS = 1_000
+/** How long pods must fail before their node becomes suspect. */
+const PATIENCE_MS = 120_000
 
 const isBackingOff = ({ status }: Stored): boolean => /BackOff/.test(JSON.stringify(status.containerStatuses ?? []))
 
@@ -123,14 +125,17 @@ export class BadChange {
   }
 
   /** Judges an operation that has ended. `hasOtherFault` tells which nodes may be suspect for another reason. */
-  ended({ message, suspects }: Result, hasOtherFault: (node: string) => boolean): void {
+  ended({ phase, message, suspects }: Result, hasOtherFault: (node: string) => boolean): void {
     const { api, clock, report } = this.#context
     const isSound = (node: string): boolean => !this.#spoiledOn.has(node) && !hasOtherFault(node)
+    const ageOf = ({ metadata }: Stored): number => clock.now() - Date.parse(metadata.creationTimestamp)
     // A pod that is only not Ready fails when its node's time is up, and that time began before the pod did.
-    const isOverdue = ({ metadata }: Stored): boolean =>
-      clock.now() - Date.parse(metadata.creationTimestamp) > nodeTimeoutMs(api) * 0.9
-    const node = (this.#failing() ?? this.#victims().find(isOverdue))?.spec.nodeName
-    if (node !== undefined && !suspects.includes(node))
+    const isOverdue = (pod: Stored): boolean => ageOf(pod) > nodeTimeoutMs(api) * 0.9
+    const victim = this.#failing() ?? this.#victims().find(isOverdue)
+    const node = victim?.spec.nodeName
+    // Something else may end the operation before the node is due to become suspect.
+    const isTooEarly = victim !== undefined && ageOf(victim) < PATIENCE_MS && phase !== 'Succeeded'
+    if (node !== undefined && !suspects.includes(node) && !(isTooEarly && names(message, `not run on .*${node}`)))
       report('Untruth', `pods fail on ${node}, which is not named as suspect in: ${message}`)
     for (const { metadata, spec } of api.all(NODES).filter((one) => suspects.includes(one.metadata.name))) {
       if (!spec?.unschedulable) continue

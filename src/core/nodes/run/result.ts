@@ -41,7 +41,14 @@ import { formerSettings } from './former-settings.ts'
 import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
 import { describeRefusedWrites } from './refused-writes.ts'
-import { isChangeInDoubt, missingProof, neverTried, sameChange, serviceAlarm } from './trial-result.ts'
+import {
+  isChangeInDoubt,
+  missingProof,
+  neverTried,
+  sameChange,
+  serviceAlarm,
+  untestedFailures,
+} from './trial-result.ts'
 import { unrepairedNodes } from './unrepaired.ts'
 
 export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
@@ -180,6 +187,7 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
       ...excludedNodes(facts),
       ...(outcome.phase === 'Succeeded' ? [] : describeOpenReplacements(facts)),
       ...(outcome.phase === 'Cancelled' ? describeUnsoundNodes(facts) : []),
+      ...(outcome.phase === 'Succeeded' ? [] : untestedFailures(facts, outcome)),
       ...refusedWrites(facts, outcome),
     ]),
   ]

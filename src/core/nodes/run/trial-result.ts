@@ -1,9 +1,11 @@
 /** Says in the result of an operation what its trials have not covered, and how far a suspect change has spread. */
 
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { SERVICE_CHECK_FAILED } from '../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../base/plural.ts'
 import { controllerKey } from '../../drain/pod.ts'
+import { failingOnTargets } from '../availability/proof/moved-pods.ts'
 import { lacksProof } from '../availability/proof/proof.ts'
 import { targetNodes } from '../availability/proof/targets.ts'
 import { movedUntried } from '../availability/proof/untried.ts'
@@ -27,6 +29,15 @@ export function missingProof(facts: RunFacts, { phase }: Outcome): string | unde
 export function neverTried(facts: RunFacts, { phase }: Outcome): string[] {
   const names = phase === 'Succeeded' && facts.lock.proven ? movedUntried(facts).map(({ name }) => name) : []
   return titled(`Never tried on a ${facts.profile.words.target}`, names)
+}
+
+/**
+ * Describes the moved pods that fail on targets, if something else has ended the operation before their
+ * nodes could become suspect. A repeat would otherwise spread the change without a warning.
+ */
+export function untestedFailures(facts: RunFacts, { reason, message }: Outcome): string[] {
+  const failing = facts.lock.suspicion || reason === NodeReason.PodsFailing ? undefined : failingOnTargets(facts)
+  return failing === undefined || message.includes(failing.message) ? [] : [failing.message]
 }
 
 /** Returns a sentence that counts the nodes which have the same change as the suspect ones, and may have the same fault. */
