@@ -23,7 +23,7 @@ import { hasMembers } from './outages.ts'
 import { PowerCut } from './power-cut.ts'
 import { type App, appsOf, autoscales, type Scenario } from './scenario.ts'
 import { TYPES } from './tenants.ts'
-import { endsMachines, isReplaced, profileOf } from './ways.ts'
+import { chosenWorkers, endsMachines, isReplaced, letsPodsWait, profileOf } from './ways.ts'
 
 export interface Verdict {
   readonly kind: 'Harm' | 'Untruth' | 'Needless stop'
@@ -182,9 +182,18 @@ export class Observer {
 
   /** The scheduler has marked the pod, and is about to delete it. */
   #preempted(app: App, pod: Stored): void {
-    const isHarm = this.#ready(app) === 1 && (app.budget ?? app.isConfined)
+    const isHarm = this.#ready(app) === 1 && (app.budget ?? app.isConfined) && !this.#isReplacingDeadNode()
     if (pod.spec.priority >= 0) this.#lost(app, pod, isHarm ? 'by a preemption takes the last Ready pod' : undefined)
   }
+
+  /** A replacement that cannot join first is what brings the room back, so nothing but a volume holds it. */
+  #isReplacingDeadNode(): boolean {
+    const { fate, targets } = this.course
+    const hasDeadNode = this.#scenario.ingredients.some(({ dead }) => dead && this.#isChosen(`worker-${dead}`))
+    return isReplaced(fate) && letsPodsWait(fate) && hasDeadNode && targets.size === 0
+  }
+
+  #isChosen = (node: string): boolean => chosenWorkers(this.#scenario).includes(node)
 
   #harmOfEviction(app: App, pod: Stored): string | undefined {
     const [ready, owed, wanted] = [this.#ready(app), this.#owed(app), this.#wanted(app)]

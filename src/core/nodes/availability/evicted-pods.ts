@@ -107,12 +107,17 @@ export function isEvicting(facts: RunFacts): boolean {
 
 /** Returns the pods that were preempted by replacements of evicted pods and are not recorded yet. They are treated as evicted too. */
 export function newVictims(facts: RunFacts): TrimmedPod[] {
-  const { preempted: stored = [], evicted = [], batch, lastBatchAt } = facts.lock
+  const { preempted: stored = [], evicted = [], batch, lastBatchAt, startedAt, repairs = 0, batches = 0 } = facts.lock
+  // The pods of a dead node have no records, so any pod that is created during its repair may replace one of them.
+  const isRepairing = repairs > 0 && repairs >= batches + (batch ? 1 : 0)
+  const isSuccessor = (pod: TrimmedPod): boolean =>
+    evicted.some(({ uid }) => uid === controllerOf(pod)?.uid) ||
+    (isRepairing && createdAt(pod) >= momentOf(startedAt, 0))
   const isPreemptor = (victim: TrimmedPod, pod: TrimmedPod): boolean =>
     (pod.status?.nominatedNodeName ?? nodeNameOf(pod)) === nodeNameOf(victim) &&
     priorityOf(pod) > priorityOf(victim) &&
     (createdAt(pod) >= momentOf(batch?.startedAt ?? lastBatchAt, 0) || !hasReadyCondition(pod)) &&
-    evicted.some(({ uid }) => uid === controllerOf(pod)?.uid)
+    isSuccessor(pod)
   return (facts.observed.preempted ?? [])
     .slice(-MAX_RECORDED)
     .filter((victim) => !isPlaceholder(victim) && !stored.some(({ uid }) => uid === victim.metadata.uid))

@@ -18,7 +18,7 @@ const isStuck = ({ outcome, blockers = [] }: DrainFacts): boolean =>
  * preempt protected pods for the replacements, whereas a pod that stays runs again as soon as its node is back.
  */
 function restartedUndrained(facts: RunFacts): ClusterNode[] {
-  if (!facts.profile.rollsGroups || facts.profile.launchesMachines) return []
+  if (!facts.profile.rollsGroups || facts.profile.fate !== 'Returns') return []
   const dead = (facts.batch?.nodes ?? []).flatMap(({ name, stopRequestedAt }) => {
     const member = facts.byName.get(name)
     if (member === undefined || member.drain?.outcome === 'Drained') return []

@@ -112,16 +112,24 @@ function isAboutToEvict(member: ClusterNode): boolean {
 /** Caches the last placement of this reconcile, because choosing a batch and checking it ask about the same nodes, one after the other. */
 const lastPlaced = memoize((_facts: RunFacts): { nodes?: string; placements: PodPlacement[] } => ({ placements: [] }))
 
-/** Predicts where the pods that these nodes are about to evict would be scheduled. */
+/** Returns true for a node that is down, and whose removal would make its pods look for a place without bringing one. */
+const isRemovedWhileDown = ({ profile }: RunFacts, member: ClusterNode): boolean =>
+  profile.fate === 'Removed' && !isServing(member) && member.drain?.outcome !== 'Drained'
+
+/**
+ * Predicts where the pods that these nodes are about to evict would be scheduled. The pods of a node that is down have
+ * nothing to lose, so they count only if their successors would harm other pods by preemption.
+ */
 export function placementsOf(facts: RunFacts, going: readonly ClusterNode[]): PodPlacement[] {
   const { scheduling } = facts.observed
   const evicting = new Set(going.filter(isAboutToEvict).map(({ name }) => name))
-  if (scheduling === undefined || evicting.size === 0) return []
+  const down = new Set(going.filter((member) => isRemovedWhileDown(facts, member)).map(({ name }) => name))
+  if (scheduling === undefined || evicting.size + down.size === 0) return []
   const last = lastPlaced(facts)
   const nodes = going.map(({ name }) => name).join()
   if (last.nodes !== nodes)
     Object.assign(last, { nodes, placements: placePods(scheduling, placementRequest(facts, going)) })
-  return last.placements.filter(({ from }) => evicting.has(from))
+  return last.placements.filter(({ from, preemption }) => evicting.has(from) || (down.has(from) && preemption?.harm))
 }
 
 /** Returns the pods of these nodes that fit nowhere yet, even in the place of their own placeholder, and for which Kobe makes room. */
