@@ -1,7 +1,9 @@
 /** Hazards around the moment at which a machine goes down, and in which other machines die or join. */
 
 import { DAEMON_SETS, DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
+import { isReady } from '../../explore/clusters/api-server.ts'
 import { scripted } from '../../explore/clusters/tenants.ts'
 import { appOf, type Cell } from './cell.ts'
 import { daemonSet, deployment, type Expectation, type Hazard, statefulSet, type Traits } from './hazard.ts'
@@ -94,6 +96,25 @@ export const MACHINES = {
       cell.clock.setTimer(12_000, () => cell.script(cell.node('worker-3'), { power: 'on' }))
     },
     expects: () => ({ ends: 'succeeds', keeps: { db: 2 } }),
+  },
+  'a target dies under the first moved pod': {
+    apps: [deployment('web', 8, { homes: [1, 2, 1, 2, 1, 2, 1, 2], script: { 'ready-delay': '20s' } })],
+    settings: { drainTimeout: '120s' },
+    begin(cell) {
+      let dead: string | undefined
+      cell.api.listeners.push(({ object, old }) => {
+        const node = object.kind === 'Pod' && !old?.spec.nodeName ? object.spec.nodeName : undefined
+        if (dead !== undefined || !cell.targets.has(node)) return
+        dead = node
+        queueMicrotask(() => cell.script(cell.node(node), { power: 'off' }))
+      })
+      cell.onEviction(({ spec }) => {
+        const isDown =
+          dead !== undefined && cell.api.all(NODES).some((one) => one.metadata.name === dead && !isReady(one))
+        if (isDown && spec.nodeName !== dead) cell.harm(`${spec.nodeName} was drained while ${dead} was down`)
+      })
+    },
+    expects: () => ({ ends: 'either', keeps: { web: 1 }, names: [/[Nn]ode is not Ready|unreachable|not running/] }),
   },
   'a spare joins during the drain': {
     apps: [deployment('web', 2, { script: { 'stop-delay': '20s' } })],

@@ -19,6 +19,7 @@ import { reasonToYield } from '../limits/rival-operation.ts'
 import type { ClusterNode } from '../model.ts'
 import { withFailure } from '../run/auto-freeze.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
+import { withCause } from '../run/failure-cause.ts'
 import { finishBatch, remaining } from '../run/plan-batch.ts'
 import { withRefusal } from '../run/refused-writes.ts'
 import { releaseHeldNodes } from '../run/release.ts'
@@ -41,7 +42,7 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
   const supply = supplyOf(facts, batch)
   const steps = batch.nodes.map((entry) => withRefusal(facts, oldNodeStep(facts, entry)))
   const hold = holdOf(facts, batch, steps, supply)
-  const views = steps.map((view) => restrain(facts, view, hold, supply))
+  const views = steps.map((view) => withCause(restrain(facts, view, hold, supply), () => causesOf(hold)))
   const failure = isStopping(facts) ? undefined : failureOf(facts, views, supply, hold)
   const step = {
     ...(hold ?? { reason: NodeReason.BatchClaimed, message: supply.waits ?? summary(views) }),
@@ -85,6 +86,13 @@ function holdOf(facts: RunFacts, batch: Batch, views: readonly StepView[], suppl
     ...belowSize(facts, batch.group, others.length - booting.length + views.length),
   ]
   return problem && holding('Paused', problem)
+}
+
+/** A batch that waits for a replacement after its drain has begun has lost that node, which counts as any node that is down. */
+function causesOf(step: Step | undefined): Problem[] {
+  if (step === undefined) return []
+  const { reason, message, hold } = step
+  return [hold ? { reason, message: hold.cause } : { reason: NodeReason.PreflightFailed, message }]
 }
 
 /** Returns a problem if a scaling group has fewer machines than its normal size, because the missing machines count as unavailable too. */

@@ -35,6 +35,7 @@ import { failStep, type StepView } from '../state/step-view.ts'
 import { uncheckedNotes } from './await-machine.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary, unconfirmedPodsNote } from './batch-report.ts'
 import { growingPool } from './beside-autoscalers.ts'
+import { withCause } from './failure-cause.ts'
 import { givenBack, withdrawn } from './give-back.ts'
 import { recordLostCordons, withCordon } from './lost-cordons.ts'
 import { stepOf } from './node-step.ts'
@@ -43,10 +44,13 @@ import { withRefusal } from './refused-writes.ts'
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
   const fatal = reasonToYield(facts.observed) ?? unplannedOutage(facts.observed) ?? growingPool(facts)
   const steps = batch.nodes.map((entry) => withRefusal(facts, withCordon(nextStepOf(facts, entry))))
+  const pauses = (): Problem[] => preflight(facts, membersOf(steps))
   const views = steps
     .map(
       (view) =>
-        givenBack(facts, view) ?? withdrawn(facts, view) ?? withCause(facts, steps, view, withDeadline(facts, view)),
+        givenBack(facts, view) ??
+        withdrawn(facts, view) ??
+        withCause(withDeadline(facts, view), pauses, view.beforeStop),
     )
     .map((view) => (fatal !== undefined && view.beforeStop ? failed(view, fatal) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
@@ -65,25 +69,6 @@ function withDeadline(facts: RunFacts, view: StepView): StepView {
   )
     return view
   return failed(view, notDoneInTime(facts, view.waits || `it is still at the step ${view.step}`))
-}
-
-const WAITS_FOR_PODS: ReadonlySet<string> = new Set([NodeReason.PodsNotReady, NodeReason.PodsPending])
-const NODE_IS_DOWN: ReadonlySet<string> = new Set([NodeReason.PreflightFailed, NodeReason.NodeSilent])
-
-/**
- * Replaces the reason of a node's failure if a preflight check fails too. A node that fails while the batch is paused
- * is reported with the cause of the pause, and not with the step that it had reached.
- */
-function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView, view: StepView): StepView {
-  const failure = view.change?.failed
-  if (failure === undefined) return view
-  const isPaused = before.beforeStop || failure.reason === NodeReason.DrainFailed
-  if (!isPaused && !WAITS_FOR_PODS.has(failure.reason)) return view
-  // Outside a pause, a failure over unready pods keeps its own reason, unless another node is down and may explain it.
-  const cause = preflight(facts, membersOf(steps)).find(({ reason }) => isPaused || NODE_IS_DOWN.has(reason))
-  return cause === undefined
-    ? view
-    : failed(view, { ...cause, message: describeHold('Paused', `${cause.message}; ${failure.message}`) })
 }
 
 const membersOf = (views: readonly StepView[]): ClusterNode[] => views.flatMap(({ member }) => member ?? [])

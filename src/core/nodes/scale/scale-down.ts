@@ -23,6 +23,7 @@ import { reasonToYield } from '../limits/rival-operation.ts'
 import type { ClusterNode } from '../model.ts'
 import { labelling, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { keepsMachine } from '../run/before-removal.ts'
+import { withCause } from '../run/failure-cause.ts'
 import { finishBatch, remaining } from '../run/plan-batch.ts'
 import { cancelled, claim } from '../run/plan-next.ts'
 import { withoutRefused, withRefusal } from '../run/refused-writes.ts'
@@ -133,7 +134,10 @@ function drainAll(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
     )
   const fatal = reasonToYield(facts.observed) ?? dataAtRisk(facts.observed, leavingMembers(facts, scale))
   if (fatal !== undefined) return failAll(fatal.reason, () => fatal.message)
-  if (views.some(hasFailed)) return failBatch(facts, batch, views)
+  if (views.some(hasFailed)) {
+    const explained = views.map((view) => withCause(view, () => removalBlockers(facts, scale)))
+    return failBatch(facts, batch, explained)
+  }
   const blocker = blockerOf(facts, scale)
   if (blocker === undefined && views.every(({ settled }) => settled)) {
     const message = `${named(batch.nodes)} drained; removing the machines`
