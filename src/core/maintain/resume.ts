@@ -6,11 +6,12 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import type { Batch, BatchNode, ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
+import type { Suspicion } from '../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { NO_PROOF } from '../nodes/availability/proof/soak-record.ts'
 import { sameStatus } from '../status-equality.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
-import { currentBootId, nodesByName } from './node-changes.ts'
+import { currentBootId, isSuspectOfRun, nodesByName } from './node-changes.ts'
 import {
   type CommandRecord,
   finishedCount,
@@ -137,6 +138,20 @@ function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: stri
 }
 
 /**
+ * Returns the suspicion that a killed run was testing, with its timers reset. The resume finishes that test, because the
+ * cordoned node may be sound. There is none if the user has since uncordoned the node, or runs its command again.
+ */
+export function interruptedTest(record: RunRecord, nodes: readonly Node[]): Suspicion | undefined {
+  const { suspicion } = record.cluster?.operation ?? {}
+  const suspects = nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
+  const isTested = (name: string): boolean =>
+    suspicion?.nodes.includes(name) === true && (!!record.options.retirement || isFinished(record.commands.get(name)))
+  if (suspicion === undefined || suspects.length === 0 || !suspects.every(isTested)) return undefined
+  const timers = { movingSince: undefined, movedAt: undefined, culprit: undefined, culpritSince: undefined }
+  return suspicion.concluded ? suspicion : omitUndefined<Suspicion>({ ...suspicion, ...timers })
+}
+
+/**
  * Returns the status of the ManagedCluster with which a resumed run starts, locked for the given operation. If the run
  * was killed, the lock keeps its records of the affected workloads. If the run ended, those records are already in
  * `status.damage`.
@@ -151,6 +166,7 @@ export function resumedStatus(
   const batch = resumedBatch(record, nodes, startedAt)
   const { daemons } = record.lastBatch ?? {}
   const inBatch = daemons?.nodes.filter((one) => batch?.nodes.some((entry) => entry.name === one.name)) ?? []
+  const test = interruptedTest(record, nodes)
   const operation = omitUndefined<OperationLock>({
     type: 'Rollout',
     from: 'Running',
@@ -169,9 +185,9 @@ export function resumedStatus(
     skipped: undefined,
     // The run may resume with a different command, so the change has to be proven harmless again.
     ...NO_PROOF,
-    changed: undefined,
     failingSince: undefined,
-    suspicion: undefined,
+    changed: test && record.cluster?.operation?.changed,
+    suspicion: test,
   })
   return { ...record.cluster, state: 'Updating', operation }
 }

@@ -1,6 +1,9 @@
 /** Hazards in which something is wrong with the targets: the changed, new or staying nodes that are meant to take the pods. */
 
 import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { SUSPECTED_BY } from '../../explore/clusters/bad-change.ts'
+import { scripted } from '../../explore/clusters/tenants.ts'
 import { appOf, type Cell } from './cell.ts'
 import { COST_OF_BAD_CHANGE, daemonSet, deployment, type Expectation, type Hazard, type Traits } from './hazard.ts'
 
@@ -49,6 +52,21 @@ function onVictim(cell: Cell, listener?: (pod: unknown) => void): void {
   cell.onEnd(() => isOnTarget(cell, 'shop') && cell.harm('a pod of shop is left on a target'))
 }
 
+const hasSuspect = ({ api }: Cell): boolean =>
+  api.all(NODES).some(({ metadata, spec }) => spec.unschedulable && SUSPECTED_BY in (metadata.annotations ?? {}))
+
+const FAILS_SERVICE_CHECK: Hazard = {
+  chosen: 3,
+  apps: [deployment('web', 3)],
+  settings: { soak: '20s' },
+  begin(cell) {
+    const passes = (): boolean => !cell.serving('web').some(({ spec }) => cell.targets.has(spec.nodeName))
+    cell.check = { role: 'Service', passes }
+    cell.onEnd(() => passes() || cell.harm('pods are left on a target, where they fail the service check'))
+  },
+  expects: failsTrial,
+}
+
 export const BAD_CHANGES = {
   'targets are cordoned': {
     chosen: 3,
@@ -90,16 +108,31 @@ export const BAD_CHANGES = {
     },
     expects: (way) => ({ ...failsTrial(way), keeps: { web: 1, solo: 1 } }),
   },
-  'pods fail the service check': {
-    chosen: 3,
-    apps: [deployment('web', 3)],
+  'pods fail the service check': FAILS_SERVICE_CHECK,
+  'Kobe is killed while it tests a service check': { ...FAILS_SERVICE_CHECK, isKilledWhen: hasSuspect },
+  'Kobe is killed while it tests a bad node': {
+    apps: [WEB],
+    settings: { soak: '20s' },
+    begin: onTargets({ 'crash-after': '10s' }),
+    isKilledWhen: hasSuspect,
+    expects: failsTrial,
+  },
+  'Kobe is killed while it tests a sound node': {
+    apps: [WEB],
     settings: { soak: '20s' },
     begin(cell) {
-      const passes = (): boolean => !cell.serving('web').some(({ spec }) => cell.targets.has(spec.nodeName))
-      cell.check = { role: 'Service', passes }
-      cell.onEnd(() => passes() || cell.harm('pods are left on a target, where they fail the service check'))
+      let crashes = false
+      cell.onPodOnTarget((pod) => {
+        crashes = true
+        cell.script(pod, { 'crash-after': '10s' })
+      })
+      cell.onAdmission(
+        ({ metadata }) => crashes && Object.assign(metadata, { annotations: scripted({ 'crash-after': '10s' }) }),
+      )
+      cell.onEnd(() => hasSuspect(cell) && cell.harm('a sound node stays cordoned'))
     },
-    expects: failsTrial,
+    isKilledWhen: hasSuspect,
+    expects: (way) => stopsInTime(way, /is not the cause/),
   },
   "only one workload's pods crash": {
     ...ONE_VICTIM,

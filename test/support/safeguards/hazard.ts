@@ -80,6 +80,8 @@ export interface Hazard {
   prepare?(cell: Cell): void
   /** Runs once the apps are Ready, right before the operation. */
   begin?(cell: Cell): void | Promise<void>
+  /** The operator or the command is killed once, as soon as this returns true, and is then started again. */
+  isKilledWhen?(cell: Cell): boolean
   expects(way: Traits): Expectation
 }
 

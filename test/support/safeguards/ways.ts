@@ -7,7 +7,7 @@ import type { RolloutPlan } from '../../../src/core/nodes/state/cluster-insight.
 import { applyMergePatch } from '../../../src/embedded-kubernetes/control-plane/patch/merge-patch.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import { CLUSTER, type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
-import { runVirtually } from '../harness/virtual-run.ts'
+import { runVirtually, type VirtualRun } from '../harness/virtual-run.ts'
 import { type Cell, NEW_IMAGE } from './cell.ts'
 import type { Hazard, Traits } from './hazard.ts'
 
@@ -68,6 +68,17 @@ function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: 
   return api.client().replace(MANAGED_CLUSTERS, changed as Stored)
 }
 
+/** Returns a function that returns true once, when the hazard's moment for a kill has come. */
+function killSwitch(cell: Cell, { isKilledWhen }: Hazard): () => boolean {
+  let isDue = isKilledWhen !== undefined
+  cell.onEnd(() => isDue && cell.harm('the hazard is set up wrongly: Kobe was never killed'))
+  return () => {
+    if (!isDue || !isKilledWhen?.(cell)) return false
+    isDue = false
+    return true
+  }
+}
+
 /** Unlike the generated clusters, this cancels no frozen rotation, because the table judges what the freeze leaves behind. */
 const byOperator =
   (specOf: (cell: Cell, hazard: Hazard) => object, { scalingGroups = false } = {}): Way['run'] =>
@@ -84,9 +95,11 @@ const byOperator =
     )
     const status = (): Stored => api.get(NODE_OPERATIONS, metadata).status ?? {}
     const isOver = (): boolean => status().finishedAt && !api.get(MANAGED_CLUSTERS, CLUSTER).status.operation
+    const isKilled = killSwitch(cell, hazard)
     for (const deadline = deadlineOf(cell); !isOver() && status().phase !== 'Frozen' && clock.now() < deadline; ) {
       await clock.advance(STEP_MS)
       cell.messages.add(status().message ?? '')
+      if (isKilled()) world.restartOperator()
     }
     if (status().phase === 'Frozen') await clock.advance(AFTER_FREEZE_MS)
     return status()
@@ -101,7 +114,8 @@ const byCommandLine =
     const { nodeTimeout = NODE_TIMEOUT, ...settings } = hazard.settings ?? {}
     const deadline = deadlineOf(cell)
     world.stopOperator()
-    const ending = await runVirtually(world, {
+    const isKilled = killSwitch(cell, hazard)
+    const run: VirtualRun = {
       selector: selectorOf(cell, hazard),
       options: { nodeTimeout, ...settings, ...(retirement && { retirement }) },
       checks: check ? [{ name: 'signal', role: check.role, command: ['signal'] }] : [],
@@ -113,9 +127,11 @@ const byCommandLine =
       diesWhen({ phase, message = '' }) {
         if (!messages.has(message)) cell.say(`${phase}: ${message}`)
         messages.add(message)
-        return clock.now() > deadline
+        return clock.now() > deadline || isKilled()
       },
-    })
+    }
+    const first = await runVirtually(world, run)
+    const ending = first.isKilled && clock.now() <= deadline ? await runVirtually(world, run) : first
     cell.say(`${ending.phase}: ${ending.message}`)
     const isDeletable = (name: string): boolean => cell.node(name)?.metadata.annotations['kobe.kunobi.ninja/retired']
     for (const name of command ? [] : cell.chosen.filter(isDeletable)) cell.goesDown(name, 'is called deletable')

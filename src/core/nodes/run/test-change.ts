@@ -25,6 +25,7 @@ import { isReadyPod, nodeNameOf, workloadOfPod } from '../availability/workloads
 import { taintOnly } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
+import { serviceChecks } from '../state/checks.ts'
 import { named } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
@@ -144,9 +145,11 @@ function judge(facts: RunFacts, suspicion: Suspicion): Step {
       `the service suffers, and the pods on ${where} could not be moved to test whether the change is the cause`,
     )
   const movedAt = momentOf(suspicion.movedAt, 0)
-  if (hasPassedSoak(facts, movedAt))
+  // A run may be resumed without its checks.
+  const hasChecks = serviceChecks(facts).length > 0
+  if (hasChecks && hasPassedSoak(facts, movedAt))
     return conclude('Nodes', `the service suffered while moved pods ran on ${where}, and recovered once they had left`)
-  if (isCancelled(facts.observed))
+  if (!hasChecks || isCancelled(facts.observed))
     return conclude(
       'Nodes',
       `the service suffered while moved pods ran on ${where}, and the test of that was cancelled`,

@@ -14,7 +14,7 @@ import {
   type RunRecord,
   unfinishedCommands,
 } from '../../../../core/maintain/record.ts'
-import { resumedRecord } from '../../../../core/maintain/resume.ts'
+import { interruptedTest, resumedRecord } from '../../../../core/maintain/resume.ts'
 import { isSubjectOf, unreachableChosenNodes } from '../../../../core/maintain/retirement-stage.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { sameStatus } from '../../../../core/status-equality.ts'
@@ -168,7 +168,15 @@ export function recordToResume(
       `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry takes any node of the run`,
     )
   const record = resumedRecord(before, nodes, withStoredRetirement(request, before), Date.now())
-  if (record.options.retirement) for (const refuse of [refuseSuspects, refuseGrownPool]) refuse(record, nodes)
+  if (interruptedTest(record, nodes) === undefined) refuseBrokenNodes(request, record, nodes)
+  if (record.options.retirement) refuseGrownPool(record, nodes)
+  refuseDeleted(record, nodes)
+  refuseRunningCommands(request, record, stored.writer)
+  return record
+}
+
+function refuseBrokenNodes(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
+  if (record.options.retirement) refuseSuspects(record, nodes)
   const suspects = doubtedNodes(record, nodes).filter((name) =>
     nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
   )
@@ -178,9 +186,6 @@ export function recordToResume(
       'the same command would probably break the next node too',
       wayOut(request, record, suspects).advice,
     )
-  refuseDeleted(record, nodes)
-  refuseRunningCommands(request, record, stored.writer)
-  return record
 }
 
 function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writer: StoredRun['writer']): void {
