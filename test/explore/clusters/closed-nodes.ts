@@ -62,8 +62,9 @@ export class ClosedNodes implements NodeFault {
     const { by } = this.#closure
     const namesCause = message.includes(TAINTS[by].key) || (this.#isCondition() && message.includes(by))
     // A new node that is closed from its start never enters service. It is a failed replacement, and needs no cordon.
+    // Nor does a node that has failed its own turn, which a repeat takes again.
     const isBlamed = (node: string): boolean =>
-      suspects.includes(node) || (course.fate !== 'returns' && names(message, node))
+      suspects.includes(node) || names(message, course.fate === 'returns' ? `${node}: not done` : node)
     const isNamed = (node: string): boolean => (by === 'Cordon' ? names(message, node) : isBlamed(node) && namesCause)
     // A staying node has no turn before which Kobe would store its taints. When it closes, it only stops being room.
     for (const [node, since] of course.fate === 'removed' ? [] : this.#closedAt) {

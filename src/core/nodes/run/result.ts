@@ -9,7 +9,7 @@ import { plural } from '../../../base/plural.ts'
 import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
-import { describeUnsoundNodes } from '../availability/proof/watched-nodes.ts'
+import { describeClosedFailures, describeUnsoundNodes } from '../availability/proof/watched-nodes.ts'
 import { damageAfter } from '../availability/records/damage.ts'
 import { describeDeletedPods } from '../availability/records/forced-pods.ts'
 import { endedJobs, notAwaited, titled } from '../availability/records/interruptions.ts'
@@ -185,6 +185,7 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
     ...list('Needs attention', [
       ...(facts.profile.driver === 'CommandLine' ? [] : leftBehind(facts)),
       ...excludedNodes(facts),
+      ...describeClosedFailures(facts),
       ...(outcome.phase === 'Succeeded' ? [] : describeOpenReplacements(facts)),
       ...(outcome.phase === 'Cancelled' ? describeUnsoundNodes(facts) : []),
       ...(outcome.phase === 'Succeeded' ? [] : untestedFailures(facts, outcome)),

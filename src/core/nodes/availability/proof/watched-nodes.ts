@@ -70,8 +70,18 @@ export const lastBatchOf = (nodes: readonly WatchedNode[]): WatchedNode[] =>
 export const closedNodes = (facts: RunFacts): WatchedNode[] =>
   returnedNodes(facts).filter((one) => (!one.verified || lacksProof(facts)) && newBarriers(facts, one).length > 0)
 
-export function closedProblem(facts: RunFacts): Problem | undefined {
-  const closed = closedNodes(facts)
+export const closedProblem = (facts: RunFacts): Problem | undefined => problemOfClosed(facts, closedNodes(facts))
+
+/** Describes the new taints and conditions of the nodes that have failed after their change, because those may be the cause. */
+export function describeClosedFailures(facts: RunFacts): string[] {
+  const failed = watchedIn(facts.lock, facts.observed.cluster).filter((one) => {
+    const { failed, stopRequestedAt, upgrade } = facts.entries.get(one.name) ?? {}
+    return failed && (stopRequestedAt ?? upgrade) && newBarriers(facts, one).length > 0
+  })
+  return [problemOfClosed(facts, failed)?.message ?? []].flat()
+}
+
+function problemOfClosed(facts: RunFacts, closed: readonly WatchedNode[]): Problem | undefined {
   const barriers = [
     ...new Map(closed.flatMap((one) => newBarriers(facts, one)).map((one) => [barrierId(one), one])).values(),
   ]
