@@ -19,7 +19,7 @@ import type { NodesObserved } from '../../core/nodes/model.ts'
 import { WITHOUT_NODES } from '../../core/nodes/run/release.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
-import { momentOf, type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
+import { type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import type { Change, Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -100,13 +100,7 @@ export class PodWatch {
       .filter(({ at }) => facts.now - at < HISTORY_MS)
       .slice(-MAX_EVENTS)
     const events = this.#events ?? (hasBegun(facts.lock, this.#isInherited) ? undefined : [])
-    // A silent watch may be broken, and this process may end before it finds out. So the record is complete only up to
-    // the last time that the watch delivered anything.
-    const watchedUntil = Math.min(facts.now, Math.max(heardAt, momentOf(facts.lock.startedAt, 0)))
-    this.#record = {
-      ...recordGaps(facts, record, events, this.#history),
-      watchedUntil: new Date(watchedUntil).toISOString(),
-    }
+    this.#record = recordGaps(facts, record, { events, history: this.#history, heardAt })
     this.#events = []
   }
 

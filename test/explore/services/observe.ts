@@ -122,7 +122,10 @@ export function withService(observed: NodesObserved, service: Service | undefine
   return {
     ...seen,
     members,
-    gaps: lock && { ...recordGaps(runFacts(seen, lock, now), recordFromTotals(lock), undefined), unwatched: [] },
+    gaps: lock && {
+      ...recordGaps(runFacts(seen, lock, now), recordFromTotals(lock), { events: undefined }),
+      unwatched: [],
+    },
   }
 }
 

@@ -231,7 +231,9 @@ test.each([
   const facts = factsOf([pod('a', 'w1')])
   const entries = new Map([['w1', { ...facts.entries.get('w1')!, stopped }]])
   expect(
-    (recordGaps({ ...facts, entries }, recordFromTotals(facts.lock), []).items ?? []).map(({ name }) => name),
+    (recordGaps({ ...facts, entries }, recordFromTotals(facts.lock), { events: [] }).items ?? []).map(
+      ({ name }) => name,
+    ),
   ).toEqual(expected)
 })
 

@@ -82,17 +82,21 @@ class Ledger {
   }
 }
 
-/**
- * Returns the record, brought up to date with the observed pods. `events` are all pod events since `record` was made;
- * if they are undefined, that time is recorded as unwatched. `history` has the events of the last few minutes,
- * including `events`.
- */
-export function recordGaps(
-  facts: RunFacts,
-  record: GapRecord,
-  events: readonly PodEvent[] | undefined,
-  history: readonly PodEvent[] = [],
-): GapRecord {
+interface Watched {
+  /** All pod events since the record was made. If they are undefined, that time is recorded as unwatched. */
+  readonly events: readonly PodEvent[] | undefined
+  /** The events of the last few minutes, including `events`. */
+  readonly history?: readonly PodEvent[]
+  /**
+   * When the watch last delivered anything. A silent watch may be broken, and the process may end before it finds out,
+   * so the record is complete only up to that time.
+   */
+  readonly heardAt?: number
+}
+
+/** Returns the record, brought up to date with the observed pods. */
+export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched): GapRecord {
+  const { events, history = [], heardAt = facts.now } = watched
   const { scheduling } = facts.observed
   if (scheduling === undefined) return record
   const ledger = new Ledger(facts, record)
@@ -109,7 +113,7 @@ export function recordGaps(
     items,
     omitted: (record.omitted ?? 0) + ledger.closed.length + ledger.open.size - (items?.length ?? 0) || undefined,
     unwatched: events === undefined ? withUnwatched(record, facts.now) : record.unwatched,
-    watchedUntil: instant(facts.now),
+    watchedUntil: instant(Math.min(facts.now, Math.max(heardAt, momentOf(facts.lock.startedAt, 0)))),
   })
 }
 
