@@ -13,6 +13,7 @@ import type { ClusterSession } from '../cluster/sessions.ts'
 
 const MAX_AGE_MS = 10_000
 const PARALLEL_READS = 10
+const SAMPLE_SIZE = 500
 
 /**
  * How long to wait for the watch event of a change that a direct read has already shown, before concluding that the
@@ -25,18 +26,37 @@ const EVENT_LAG_MS = 500
  * watch has delivered nothing lately. If the watch turns out to have missed a change, all informers list again.
  * @throws KubeError if a pod cannot be read
  */
-export async function confirmView(
+export const confirmView = (
   session: ClusterSession,
   clock: Clock,
   podsOf: () => readonly TrimmedPod[],
-): Promise<boolean> {
-  const heardAt = session.heardAt(PODS)
-  if (clock.now() - heardAt <= MAX_AGE_MS) return session.isCurrent()
-  const unchanged = await mapConcurrently(podsOf(), PARALLEL_READS, async (pod) => {
-    const current = await getIfPresent(session.client, PODS, refOfPod(pod))
-    return current?.metadata.resourceVersion === pod.metadata.resourceVersion
+): Promise<boolean> =>
+  confirm(session, clock, async () => {
+    const unchanged = await mapConcurrently(podsOf(), PARALLEL_READS, async (pod) => {
+      const current = await getIfPresent(session.client, PODS, refOfPod(pod))
+      return current?.metadata.resourceVersion === pod.metadata.resourceVersion
+    })
+    return unchanged.every(Boolean)
   })
-  if (unchanged.every(Boolean)) return session.isCurrent()
+
+/**
+ * Does the same as `confirmView` for one page of the cluster's pods. A result speaks for all workloads, and would
+ * otherwise leave out the gaps that began while the watch was silent.
+ * @throws KubeError if the pods cannot be listed
+ */
+export const confirmResult = (session: ClusterSession, clock: Clock): Promise<boolean> =>
+  confirm(session, clock, async () => {
+    const page = await session.client.list(PODS, { limit: SAMPLE_SIZE })
+    const listed = new Map(page.items.map(({ metadata }) => [metadata.uid, metadata.resourceVersion]))
+    return session.pods.list().every(({ metadata }) => {
+      const current = listed.get(metadata.uid)
+      return current === undefined ? page.continue !== undefined : current === metadata.resourceVersion
+    })
+  })
+
+async function confirm(session: ClusterSession, clock: Clock, isUnchanged: () => Promise<boolean>): Promise<boolean> {
+  const heardAt = session.heardAt(PODS)
+  if (clock.now() - heardAt <= MAX_AGE_MS || (await isUnchanged())) return session.isCurrent()
   await clock.after(EVENT_LAG_MS)
   if (session.heardAt(PODS) === heardAt) session.relist()
   return false

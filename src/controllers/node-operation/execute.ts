@@ -36,6 +36,7 @@ import type { ClusterSession } from '../cluster/sessions.ts'
 import { changeOf, type NodeChange, patchNode } from '../cluster/write-node.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { callProvider } from './call-provider.ts'
+import { confirmResult } from './confirm-view.ts'
 import type { Reread, RunMemory } from './observe.ts'
 import { freshSubject, type OperationSubject, type OperationView, observeOperation } from './observe.ts'
 import { restartDeployment } from './restart-deployment.ts'
@@ -144,10 +145,23 @@ async function guarded(
     (action) => planned.has(nameOf(action)) && freshnessFor(action, cluster) <= reread.freshness,
   )
   if (view.session && !(await executor.drains.confirm({ ...view.observed, session: view.session }))) return undefined
+  if (isEnding(view, plan) && !(await mayEnd(deps, view))) return undefined
   // This replica may have lost the leadership during the reads, and provider calls have no precondition that would reject a former leader.
   executor.signal.throwIfAborted()
   await actAll(executor, view, confirmed)
   return { plan, operation, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
+}
+
+/**
+ * Reports whether the operation's record of gaps is current, as far as can be told. A failed read does not delay the
+ * end, because the operation may be ending for just that reason.
+ */
+async function mayEnd({ clock, log }: ControllerDeps, { session, observed }: OperationView): Promise<boolean> {
+  if (!session?.isCurrent() || observed.gaps === undefined) return true
+  return await confirmResult(session, clock).catch((err: unknown) => {
+    log.warn({ err }, 'the pod cache could not be confirmed before the end of an operation')
+    return true
+  })
 }
 
 interface PlannedView {
