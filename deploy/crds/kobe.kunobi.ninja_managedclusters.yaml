@@ -3245,7 +3245,7 @@ spec:
                       - name
                       - claimedAt
                 unprovenNodes:
-                  description: Nodes that an earlier operation updated, but where Kobe has not yet seen an evicted pod's replacement stay Ready.
+                  description: Nodes that an earlier operation updated, and on which the next one has to try moved pods. That operation did not finish, or moved no pod there.
                   x-kubernetes-list-type: atomic
                   maxItems: 500
                   type: array

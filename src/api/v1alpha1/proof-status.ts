@@ -133,7 +133,7 @@ export const UNPROVEN_FIELDS = {
   ),
   unprovenNodes: optional(
     list(
-      "Nodes that an earlier operation updated, but where Kobe has not yet seen an evicted pod's replacement stay Ready.",
+      'Nodes that an earlier operation updated, and on which the next one has to try moved pods. That operation did not finish, or moved no pod there.',
       nodeName,
       LIMIT,
     ),

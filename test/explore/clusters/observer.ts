@@ -263,8 +263,8 @@ export class Observer {
     if (why && !isBusy) this.#report('Harm', `${node} is cordoned although ${why}`)
     if (isBusy || pods.some((pod) => !isReady(pod) && this.#short().includes(this.#appOf(pod)!))) return
     const isReplacement = isReplaced(this.course.fate) && this.course.targets.has(node)
-    // A closed replacement is repaired, and may be the reason why pods have no place.
-    if (isReplacement && this.faults.some((fault) => fault instanceof ClosedNodes && fault.affects(node))) return
+    // A closed target is taken again, and may be the reason why pods have no place.
+    if (this.faults.some((fault) => fault instanceof ClosedNodes && fault.affects(node))) return
     for (const { name } of this.#short()) this.#report('Harm', `${name}: ${node} is cordoned while it is short`)
     // The hook of a replaced node runs on its replacement, which may be given up if it has never taken a pod.
     if (this.#failedHooks.has(node) || (isReplacement && !pods.some(this.#isTenant))) return

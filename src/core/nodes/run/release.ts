@@ -174,7 +174,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     openBudgets: openBudgetsAfter(facts, outcome),
     neededLabels:
       outcome.phase === 'Succeeded' && facts.profile.fate === 'Replaced' ? undefined : neededLabelsOf(facts),
-    unprovenNodes: unprovenNodesAfter(facts),
+    unprovenNodes: unprovenNodesAfter(facts, outcome),
     unverifiedNodes: unverifiedNodesAfter(facts),
     owedHooks: bounded(owedHooks(facts)),
     jobWaits: jobWaitsAfter(facts, workOf(facts).queue[0]?.candidates ?? []),

@@ -4,7 +4,7 @@ import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { MAX_RECORDED } from '../../../../api/v1alpha1/availability-status.ts'
 import type { Batch } from '../../../../api/v1alpha1/batch-status.ts'
-import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock, Outcome } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { areChecksSuspended, serviceChecks } from '../../state/checks.ts'
 import { isSilent } from '../../state/leases.ts'
@@ -50,12 +50,13 @@ export function withChanged(lock: OperationLock, nodes: readonly string[]): Oper
 }
 
 /**
- * Returns the `status.unprovenNodes` to write when the operation ends. It includes the replacements that are not in
- * service yet, because they may enter it before the next operation begins.
+ * Returns the `status.unprovenNodes` to write when the operation ends. An unfinished operation passes on all its targets,
+ * because the workloads that it has not moved have yet to be tried on them. Replacements that are not in service are
+ * included, because they may enter it before the next operation begins.
  */
-export function unprovenNodesAfter(facts: RunFacts): string[] | undefined {
+export function unprovenNodesAfter(facts: RunFacts, { phase }: Outcome): string[] | undefined {
   if (!inheritsTargets(facts)) return undefined
-  const tested = lacksProof(facts) || facts.lock.suspicion ? testedTargets(facts) : []
+  const tested = phase !== 'Succeeded' || lacksProof(facts) ? testedTargets(facts) : []
   return bounded([...new Set([...tested, ...lateReplacements(facts)])])
 }
 
