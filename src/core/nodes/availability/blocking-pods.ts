@@ -100,9 +100,14 @@ export function heldProblem(facts: RunFacts, going: readonly ClusterNode[]): Pro
 
 /**
  * Returns the nodes to postpone to a later batch. Draining them together with another node would leave too many pods of
- * one workload or Service Pending.
+ * one workload or Service Pending, because that node has more of those pods, or because its pods take their room.
+ * `placeAlone` predicts the placements if one node were drained by itself.
  */
-export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodPlacement[]): string[] {
+export function nodesSharingWorkloads(
+  facts: RunFacts,
+  placements: readonly PodPlacement[],
+  placeAlone: (node: string) => readonly PodPlacement[],
+): string[] {
   const entries = [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
     ([workload, own]) => {
       if (workload === undefined || own.every(({ verdict }) => verdict === 'Fits')) return []
@@ -116,7 +121,13 @@ export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodP
     const waiting = own.filter(({ verdict }) => verdict !== 'Fits').length
     const isAtRisk =
       set.mustStay > 0 && (parts.some(({ oneByOne }) => oneByOne) || set.ready.length - waiting < set.mustStay)
-    return isAtRisk ? [...new Set(own.map(({ from }) => from))].sort().slice(1) : []
+    if (!isAtRisk) return []
+    const [first = '', ...others] = [...new Set(own.map(({ from }) => from))].sort()
+    if (others.length > 0) return others
+    const fitting = placeAlone(first).filter(
+      ({ verdict, pod }) => verdict === 'Fits' && own.some((one) => one.pod === pod),
+    )
+    return own.length - fitting.length < waiting ? first : []
   })
 }
 

@@ -203,10 +203,15 @@ const describeUnavailable = (nodes: readonly { readonly name: string }[]): strin
 function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonly ClusterNode[] {
   if (members.length <= 1) return members
   const placements = placementsOf(facts, members)
+  const placeAlone = (node: string) =>
+    placementsOf(
+      facts,
+      members.filter(({ name }) => name === node),
+    )
   const blocked = new Set([
     ...podsWithoutRoom(facts, placements).map(({ from }) => from),
     ...crowdedOut(facts, members),
-    ...nodesSharingWorkloads(facts, placements),
+    ...nodesSharingWorkloads(facts, placements, placeAlone),
     ...(facts.profile.launchesMachines && surges(facts, members) ? [] : nodesSharingDaemons(facts, members)),
     ...copiesAtRisk(facts.observed, members).map(({ node }) => node),
   ])
