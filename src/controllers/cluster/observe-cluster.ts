@@ -52,6 +52,7 @@ export interface ObserveOptions {
   /** Bypasses the cache for the health of etcd and the API servers. While an operation terminates machines, it also does so for volumes. */
   readonly freshControlPlane?: boolean
   readonly freshVolumes?: boolean
+  readonly freshOwners?: boolean
   /** How long to wait for each fresh read from the provider. */
   readonly timeoutMs?: number
   /** Skips the data that predicts where evicted pods can be scheduled. Callers that move no pods do not need it. */
@@ -237,7 +238,7 @@ async function readScheduling(
   { caches }: ControllerDeps,
   cluster: ManagedCluster,
   seen: ObservedNodes,
-  { freshControlPlane, freshVolumes, withoutScheduling }: ObserveOptions,
+  { freshControlPlane, freshVolumes, freshOwners = false, withoutScheduling }: ObserveOptions,
 ): Promise<SchedulingFacts | undefined> {
   const { session, nodes } = seen
   if (session === undefined || session.tooLarge || nodes === undefined || withoutScheduling) return undefined
@@ -250,7 +251,8 @@ async function readScheduling(
   const fresh = freshVolumes ?? (freshControlPlane === true && lock !== undefined && !keepsMachines)
   const ownerKinds = [...(lock?.workloads ?? []), ...(cluster.status?.damage ?? [])].flatMap(({ owner }) => owner ?? [])
   const usesPlaceholders = cluster.spec.drain.makeRoom !== undefined
-  return { ...(await session.scheduling({ fresh, isHeld: lock !== undefined, ownerKinds })), nodes, usesPlaceholders }
+  const listed = await session.scheduling({ fresh, isHeld: lock !== undefined, ownerKinds, freshOwners })
+  return { ...listed, nodes, usesPlaceholders }
 }
 
 async function readEtcd(

@@ -81,6 +81,8 @@ export interface SchedulingOptions {
   readonly isHeld: boolean
   /** The kinds of the pod owners that operations have recorded. They are passed in because such an owner may have no pod at the moment. */
   readonly ownerKinds?: readonly OwnerKind[]
+  /** Whether pods are about to be evicted, so that their owners are listed again sooner. */
+  readonly freshOwners?: boolean
 }
 
 export interface SchedulingReader {
@@ -128,7 +130,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       unreadable: problemsOf([deployments, statefulSets]),
     }
   }
-  const all: SchedulingReader['all'] = async (pods, { fresh, isHeld, ownerKinds = [] }) => {
+  const all: SchedulingReader['all'] = async (pods, { fresh, isHeld, ownerKinds = [], freshOwners }) => {
     // Admission rules and pod owners are listed only for an operation or its preview. Otherwise, an older role without
     // access to them would get Forbidden errors all day.
     const isNeeded = (): boolean => isHeld || fresh
@@ -160,7 +162,10 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       read.priorityClasses({ isNeeded: isUsed('priorityClassName') }),
       read.runtimeClasses({ isNeeded: isUsed('runtimeClassName') }),
     ])
-    const owners = await readOwners(() => [...ownerKinds, ...(isNeeded() ? servingKinds(pods, services.objects) : [])])
+    const owners = await readOwners(
+      () => [...ownerKinds, ...(isNeeded() ? servingKinds(pods, services.objects) : [])],
+      freshOwners ? MAX_FRESH_OWNERS_AGE_MS : MAX_OWNERS_AGE_MS,
+    )
     return {
       ...apps,
       webhooks,
@@ -200,6 +205,9 @@ function problemOf(resource: string, error: unknown): Unreadable {
  */
 const MAX_OWNERS_AGE_MS = 5_000
 
+/** The same before an eviction. A generation that is seen only afterwards would excuse the owner from replacing that pod. */
+const MAX_FRESH_OWNERS_AGE_MS = 1_000
+
 function createOwnersReader({ client, clock }: Sources) {
   const list = async (kinds: readonly OwnerKind[]) => {
     const objects = new Map<string, Map<string, KubeObject>>()
@@ -219,9 +227,9 @@ function createOwnersReader({ client, clock }: Sources) {
     return { objects, unreadable }
   }
   let last: { readonly at: number; readonly reading: ReturnType<typeof list> } | undefined
-  return (kindsOf: () => readonly OwnerKind[]) => {
+  return (kindsOf: () => readonly OwnerKind[], maxAgeMs: number) => {
     const now = clock.monotonic()
-    if (last !== undefined && now - last.at < MAX_OWNERS_AGE_MS) return last.reading
+    if (last !== undefined && now - last.at < maxAgeMs) return last.reading
     const kinds = kindsOf()
     const reading = list(kinds)
     last = kinds.length === 0 ? undefined : { at: now, reading }

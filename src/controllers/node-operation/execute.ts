@@ -202,6 +202,7 @@ function rereadFor(actions: readonly NodeAction[], { cluster, operation }: Opera
   const needed = actions.map((action) => freshnessFor(action, cluster))
   return {
     freshness: needed.sort().at(-1) ?? freshnessOfEnd(cluster, operation),
+    evicts: actions.some(({ kind }) => kind === 'DrainNode' || kind === 'EvictPod'),
     goingDown: new Set(
       actions
         .filter(isMachineAction)

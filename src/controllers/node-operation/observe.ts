@@ -75,6 +75,7 @@ export interface Reread {
   readonly freshness: Freshness
   /** The names of the nodes that are about to go down. Their pods and volumes are read from the API server. */
   readonly goingDown: ReadonlySet<string>
+  readonly evicts?: boolean
 }
 
 const FROM_CACHES: Reread = { freshness: Freshness.Cached, goingDown: new Set() }
@@ -83,13 +84,14 @@ export async function observeOperation(
   deps: ControllerDeps,
   { drains, hookJobs, placeholders, pods, leases, refusals }: RunMemory,
   { operation, cluster }: OperationSubject,
-  { freshness, goingDown }: Reread = FROM_CACHES,
+  { freshness, goingDown, evicts = false }: Reread = FROM_CACHES,
 ): Promise<OperationView> {
   const freshControlPlane = freshness >= Freshness.ControlPlane
   const seen = await observeCluster(deps, cluster, {
     freshMachines: freshness >= Freshness.Machines,
     freshNodes: freshness === Freshness.Everything,
     freshControlPlane,
+    freshOwners: evicts,
   })
   const hooks = await hookJobs.observe({ cluster, operation, capabilities: capabilitiesOf(seen) }, seen.session)
   const room = await placeholders.observe({ cluster, operation }, ifComplete(seen.session))
