@@ -13,7 +13,7 @@ import { describeClosedFailures, describeUnsoundNodes } from '../availability/pr
 import { damageAfter } from '../availability/records/damage.ts'
 import { describeDeletedPods } from '../availability/records/forced-pods.ts'
 import { endedJobs, notAwaited, titled } from '../availability/records/interruptions.ts'
-import { workloadHealth } from '../availability/workload-health.ts'
+import { disturbedWorkloads, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nameWithKind } from '../availability/workloads.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
@@ -274,8 +274,17 @@ function describeLeft(facts: RunFacts, member: ClusterNode): string[] {
 /** Returns sentences about what the cluster's users may have noticed, such as outages, deleted pods and interrupted Jobs. */
 export const describeInterruptions = (facts: RunFacts): string[] => [
   ...describeGaps(facts.observed.gaps, facts.now),
+  ...titled('Probably without a Ready pod in that time', unseenGaps(facts)),
   ...otherInterruptions(facts),
 ]
+
+/** Returns the moved workloads for which the plan foresaw a gap that was not recorded, if Kobe has not watched all the time. */
+function unseenGaps(facts: RunFacts): string[] {
+  const { unwatched, forecast = [], items = [] } = facts.observed.gaps ?? {}
+  return (unwatched?.length ? disturbedWorkloads(facts) : [])
+    .map(({ workload }) => workload.name)
+    .filter((name) => forecast.includes(name) && !items.some((gap) => gap.name === name))
+}
 
 const otherInterruptions = (facts: RunFacts): string[] => [
   ...describeDeletedPods(facts),
