@@ -183,10 +183,14 @@ export class Departures {
     )
   }
 
-  /** Returns true if no staying node has the CPU that the pod requests. */
+  /** Returns true if no open staying node has the CPU that the pod requests. */
   #isTooLarge(pod: Stored): boolean {
     const { api, scenario } = this.#context
-    const staying = api.all(NODES).filter(({ metadata }) => !chosenWorkers(scenario).includes(metadata.name))
+    const staying = api
+      .all(NODES)
+      .filter(
+        (node) => isReady(node) && !node.spec.unschedulable && !chosenWorkers(scenario).includes(node.metadata.name),
+      )
     const usedOn = (node: string): number => this.#podsOn(node).reduce((sum, one) => sum + milliCpuOf(one), 0)
     return staying.every(({ metadata }) => usedOn(metadata.name) + milliCpuOf(pod) > WORKER_MILLI_CPU)
   }

@@ -145,8 +145,9 @@ export class Observer {
     return this.#nodesBefore.map(({ metadata }) => metadata.name).filter((name) => !this.course.targets.has(name))
   }
 
-  tenantChanges(app: App): void {
-    this.#isEntangled ||= this.#owed(app) > 0
+  /** `isUnseen` says that no process ran around the recovery of the app, so that Kobe may still take it to be short. */
+  tenantChanges(app: App, isUnseen = false): void {
+    this.#isEntangled ||= isUnseen || this.#owed(app) > 0
     this.#levels.delete(app)
     this.#downSince.delete(app)
     this.#changed.add(app)

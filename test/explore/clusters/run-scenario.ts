@@ -187,12 +187,18 @@ async function operate({ scenario, api, clock }: World, name: string, more: obje
 }
 
 /** Each tenant acts once, a few seconds after its pods are back. The owner of a DaemonSet acts when the first node is. */
-function scheduleTenants({ scenario, api, clock }: World, tenants: Tenants, observer: Observer): void {
+function scheduleTenants(
+  { scenario, api, clock }: World,
+  tenants: Tenants,
+  observer: Observer,
+  outages: Outages,
+): void {
   const waiting = new Set(appsOf(scenario).filter(({ later }) => later))
   const act = (app: App): void => {
     if (!waiting.delete(app)) return
+    const { isUnattended } = outages
     clock.setTimer(7_000, () => {
-      observer.tenantChanges(app)
+      observer.tenantChanges(app, isUnattended || outages.isUnattended)
       tenants.change(app)
     })
   }
@@ -216,7 +222,7 @@ async function startWorld(world: Required<World>) {
   await clock.advance(5_000)
   const observer = new Observer(api, clock, scenario)
   const outages = new Outages(api, clock, appsOf(scenario), silence)
-  scheduleTenants(world, tenants, observer)
+  scheduleTenants(world, tenants, observer, outages)
   for (const { silences } of scenario.ingredients) if (silences) silence.schedule(api, silences)
   const restartOperator = (): void => {
     kill()
