@@ -27,6 +27,8 @@ export class BadChange {
   readonly #spoiled = new Set<string>()
   /** The nodes on which a pod has failed through the change. No other node has given a reason to suspect it. */
   readonly #spoiledOn = new Set<string>()
+  /** The nodes that an earlier operation has left as suspect, and that nobody has uncordoned or changed since. */
+  readonly #blamed = new Set<string>()
   /** UIDs of the pods whose failure began so recently that Kobe may have asked for a stop before it. */
   readonly #justFailed = new Set<string>()
   /** The apps from which the running operation has evicted a Ready pod. */
@@ -38,6 +40,10 @@ export class BadChange {
     this.#apps = appsOf(scenario)
     this.#breaks = scenario.ingredients.find(({ breaksNodes }) => breaksNodes)?.breaksNodes
     if (course.fate !== 'returns') course.onTakeDown.push((node) => this.#goesDown(node))
+    api.listeners.push(({ object }) => {
+      if (object.kind === 'Node' && (!object.spec?.unschedulable || isPoweredOff(object)))
+        this.#blamed.delete(object.metadata.name)
+    })
     api.listeners.push(({ type, object, old }) => {
       if (this.#breaks === undefined) return
       if (type === 'EVICTED') this.#evicted(object)
@@ -127,7 +133,8 @@ export class BadChange {
   /** Judges an operation that has ended. `hasOtherFault` tells which nodes may be suspect for another reason. */
   ended({ phase, message, suspects }: Result, hasOtherFault: (node: string) => boolean): void {
     const { api, clock, report } = this.#context
-    const isSound = (node: string): boolean => !this.#spoiledOn.has(node) && !hasOtherFault(node)
+    const isSound = (node: string): boolean =>
+      !this.#spoiledOn.has(node) && !hasOtherFault(node) && !this.#blamed.has(node)
     const ageOf = ({ metadata }: Stored): number => clock.now() - Date.parse(metadata.creationTimestamp)
     // A pod that is only not Ready fails when its node's time is up, and that time began before the pod did.
     const isOverdue = (pod: Stored): boolean => ageOf(pod) > nodeTimeoutMs(api) * 0.9
@@ -140,6 +147,7 @@ export class BadChange {
     for (const { metadata, spec } of api.all(NODES).filter((one) => suspects.includes(one.metadata.name))) {
       if (!spec?.unschedulable) continue
       if (isSound(metadata.name)) report('Harm', `the sound node ${metadata.name} stays cordoned: ${message}`)
+      this.#blamed.add(metadata.name)
       const left = this.#victims().find((pod) => pod.spec.nodeName === metadata.name && this.#isFreeToMove(pod))
       if (left) report('Harm', `${left.metadata.name} is left on the suspect node ${metadata.name}: ${message}`)
     }

@@ -54,7 +54,7 @@ const lacksRoom = ({ status }: Stored): boolean =>
   status?.conditions?.some(({ reason }: Stored) => reason === 'Unschedulable')
 
 const hasFailedTwice = ({ status }: Stored): boolean =>
-  status.containerStatuses?.some(({ restartCount, state }: Stored) => restartCount >= (state.running ? 2 : 1))
+  status.containerStatuses?.some(({ restartCount }: Stored) => restartCount >= 2)
 
 const isBudgeted = ({ budget }: App): boolean => budget !== undefined && !budget.onlyFirstPod
 
@@ -260,7 +260,7 @@ export class Observer {
   /** A node that runs a broken pod of the short app may be the cause, so it may go. So may one whose own hook has failed. */
   #beginsWith(node: string, pods: readonly Stored[]): void {
     const isBusy = this.#api.all(NODES).some((one) => one.metadata.name !== node && isCordonedByKobe(one))
-    const why = this.#whyUntouchable(node)
+    const why = this.#whyUntouchable(node, true)
     if (why && !isBusy) this.#report('Harm', `${node} is cordoned although ${why}`)
     if (isBusy || pods.some((pod) => !isReady(pod) && this.#short().includes(this.#appOf(pod)!))) return
     const isReplacement = isReplaced(this.course.fate) && this.course.targets.has(node)
@@ -345,12 +345,17 @@ export class Observer {
       .some((name) => names(message, `default/${name}`))
 
   /** Why the node must not even be cordoned. */
-  #whyUntouchable(node: string): string | undefined {
+  #whyUntouchable(node: string, isCordoned = false): string | undefined {
     const { ingredients } = this.#scenario
     if (this.course.fate === 'removed') return undefined
     if (closedGate(this.#api) && ingredients.some(({ hook }) => hook)) return 'the pod of its hook would be refused'
+    // A successor that has joined first may have got its pod before the revision did.
+    const successor = isCordoned && !letsPodsWait(this.course.fate) ? [...this.course.targets].at(-1) : undefined
+    const runsOn = (name: string | undefined, pods: Stored[]): boolean =>
+      pods.some((pod) => pod.spec.nodeName === name && isReady(pod))
     const isStuck = (pods: Stored[]): boolean =>
-      pods.some((pod) => pod.spec.nodeName === node && isReady(pod)) &&
+      runsOn(node, pods) &&
+      !runsOn(successor, pods) &&
       pods.some(({ spec, status }) => /ImagePull/.test(JSON.stringify(status)) && this.#works(spec.nodeName))
     const daemons = this.#apps.filter(({ kind }) => kind === 'DaemonSet')
     return daemons.map(this.#podsOf).some(isStuck) ? 'it would get the failing revision of a DaemonSet' : undefined
