@@ -143,9 +143,10 @@ export interface RunRecord {
   readonly operation?: NodeOperationStatus
   /**
    * The node group and the DaemonSet pods of the last batch. A resumed run needs them to verify that batch's nodes,
-   * because the operation that recorded them has ended.
+   * because the operation that recorded them has ended. A retirement also keeps the workloads that it has moved, so that
+   * its resume ends no machine while one of them is down again.
    */
-  readonly lastBatch?: { readonly group: string } & Pick<OperationLock, 'daemons'>
+  readonly lastBatch?: { readonly group: string } & Pick<OperationLock, 'daemons' | 'workloads'>
 }
 
 export function wayOfRun({ retirement, drill }: RunOptions): CommandLineWay {

@@ -153,8 +153,8 @@ export function interruptedTest(record: RunRecord, nodes: readonly Node[]): Susp
 
 /**
  * Returns the status of the ManagedCluster with which a resumed run starts, locked for the given operation. If the run
- * was killed, the lock keeps its records of the affected workloads. If the run ended, those records are already in
- * `status.damage`.
+ * was killed, the lock keeps its records of the affected workloads. If the run ended, those of short workloads are in
+ * `status.damage`, and a retirement takes over the others.
  */
 export function resumedStatus(
   record: RunRecord,
@@ -164,7 +164,7 @@ export function resumedStatus(
 ): ManagedClusterStatus {
   const startedAt = formatTimestamp(now)
   const batch = resumedBatch(record, nodes, startedAt)
-  const { daemons } = record.lastBatch ?? {}
+  const { daemons, workloads } = record.lastBatch ?? {}
   const inBatch = daemons?.nodes.filter((one) => batch?.nodes.some((entry) => entry.name === one.name)) ?? []
   const test = interruptedTest(record, nodes)
   const operation = omitUndefined<OperationLock>({
@@ -174,6 +174,7 @@ export function resumedStatus(
     startedAt,
     wanted: NODE_GROUPS.map((group) => ({ name: group.name, settings: {} })),
     daemons: daemons && { ...daemons, nodes: inBatch },
+    workloads: record.options.overrides?.acceptDamage ? undefined : workloads,
     ...record.cluster?.operation,
     name,
     uid,
@@ -199,6 +200,17 @@ export function resumedStatus(
 export function needsCopy(record: RunRecord, { cluster, operation }: Statuses, isDue: boolean): boolean {
   if (cluster !== record.cluster) return true
   return isDue ? operation !== record.operation : !sameStatus(operation?.gaps?.items, record.operation?.gaps?.items)
+}
+
+/** Returns the record with these statuses, and with what a resume needs from an operation that has ended. */
+export function withStatuses(record: RunRecord, { cluster, operation }: Statuses): RunRecord {
+  const { batch, daemons } = cluster?.operation ?? {}
+  const last: RunRecord['lastBatch'] = batch ? omitUndefined({ group: batch.group, daemons }) : record.lastBatch
+  // Workloads that have not recovered are in `status.damage`. While an operation runs, its lock has all of them.
+  const moved = record.cluster?.operation?.workloads?.filter(({ recovered }) => recovered) ?? last?.workloads
+  const workloads = cluster?.operation === undefined && record.options.retirement ? moved : undefined
+  const lastBatch = last && omitUndefined({ ...last, workloads })
+  return omitUndefined<RunRecord>({ ...record, cluster, operation, lastBatch })
 }
 
 type Statuses = { readonly [Key in 'cluster' | 'operation']: RunRecord[Key] | undefined }

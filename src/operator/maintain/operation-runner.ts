@@ -5,7 +5,6 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { AsyncCheck } from '../../controllers/cluster/health/check.ts'
 import { createClusterInsight } from '../../controllers/cluster/insight.ts'
 import type { ClusterSession } from '../../controllers/cluster/sessions.ts'
@@ -15,7 +14,7 @@ import { describeEnding, type RunCheck, renderCheck } from '../../core/maintain/
 import { withFinishedNodes } from '../../core/maintain/command-stage.ts'
 import { hasRebooted } from '../../core/maintain/node-changes.ts'
 import type { CommandOutcome, RunRecord } from '../../core/maintain/record.ts'
-import { needsCopy, resumedStatus } from '../../core/maintain/resume.ts'
+import { needsCopy, resumedStatus, withStatuses } from '../../core/maintain/resume.ts'
 import { isSubjectOf } from '../../core/maintain/retirement-stage.ts'
 import { renderCluster, renderOperation, requestOf } from '../../core/maintain/run-objects.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
@@ -252,14 +251,11 @@ export class OperationRunner {
    */
   save(): Promise<void> {
     const { store, clock } = this.#options
-    const { status } = this.cluster
+    const statuses = { cluster: this.cluster.status, operation: this.operation?.status }
     const isDue = this.#halting.signal.aborted || clock.monotonic() >= this.#copiedAt + COPY_INTERVAL_MS
-    if (needsCopy(store.record, { cluster: status, operation: this.operation?.status }, isDue)) {
+    if (needsCopy(store.record, statuses, isDue)) {
       this.#copiedAt = clock.monotonic()
-      const { batch, daemons } = status?.operation ?? {}
-      const lastBatch =
-        batch === undefined ? store.record.lastBatch : { group: batch.group, ...(daemons && { daemons }) }
-      store.record = omitUndefined({ ...store.record, cluster: status, operation: this.operation?.status, lastBatch })
+      store.record = withStatuses(store.record, statuses)
     }
     return store.save()
   }

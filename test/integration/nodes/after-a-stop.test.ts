@@ -8,6 +8,7 @@ import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import { CLUSTER, type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
+import { runVirtually } from '../../support/harness/virtual-run.ts'
 import type { Cell } from '../../support/safeguards/cell.ts'
 import { deployment, type Hazard } from '../../support/safeguards/hazard.ts'
 import { HAZARDS } from '../../support/safeguards/hazards.ts'
@@ -192,4 +193,40 @@ test('the plan of a resume with no node left says what the run would wait for', 
     return resumed
   })
   expect(findings).toEqual([])
+})
+
+describe('a retirement whose command has failed', () => {
+  /** The command fails once. The moved pod crashes from then on, or from just after the run has ended. */
+  function resumeAfterCrash(when: 'before the end' | 'after the end', overrides = {}) {
+    const hazard: Hazard = { chosen: 1, apps: [deployment('solo', 1)], expects: () => ({ ends: 'either' }) }
+    const commands: string[] = []
+    let resumed: Stored
+    async function run(world: MessyWorld, cell: Cell): Promise<Stored> {
+      const crash = async (): Promise<void> => {
+        cell.script(cell.pods('solo')[0], { 'crash-after': '1s', 'never-ready': 'true' })
+        await cell.clock.after(10_000)
+      }
+      const options = { retirement: { replaces: false, hasCommand: true }, nodeTimeout: '1m' }
+      const selector = { names: ['worker-1'] }
+      world.stopOperator()
+      const fail = async () => {
+        if (when === 'before the end') await crash()
+        return 1
+      }
+      expect((await runVirtually(world, { selector, options, command: fail })).phase).toBe('Failed')
+      if (when === 'after the end') await Promise.all([crash(), cell.clock.advance(10_000)])
+      const command = async (node: string) => commands.push(node) - 1
+      resumed = await runVirtually(world, { selector, options: { ...options, overrides }, command })
+      return resumed
+    }
+    return runCell(hazard, { ...WAYS.retire, run }).then(() => ({ commands, message: resumed.message }))
+  }
+
+  test.each(['before the end', 'after the end'] as const)(
+    'keeps the machine if its pod has crashed %s',
+    async (when) => {
+      expect(await resumeAfterCrash(when)).toEqual({ commands: [], message: expect.stringContaining('default/solo') })
+      expect((await resumeAfterCrash(when, { acceptDamage: true })).commands).toEqual(['worker-1'])
+    },
+  )
 })

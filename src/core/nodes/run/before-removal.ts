@@ -18,6 +18,7 @@ import { displacedPods } from '../availability/evicted-pods.ts'
 import { createdAt, isStarting } from '../availability/pod-health.ts'
 import { podState } from '../availability/pod-state.ts'
 import { MAX_WAIT_BESIDE_PENDING_MS } from '../availability/proof/proof.ts'
+import { damageBeforeRemoval } from '../availability/records/damage.ts'
 import { strandedProblem } from '../availability/recovery.ts'
 import { creationRefusal } from '../availability/refusals/refusals.ts'
 import { lastDaemonsProblem } from '../availability/served-daemons.ts'
@@ -52,6 +53,10 @@ const CHECKS: readonly Check[] = [
   },
   function hasRecoveredWorkloads(facts, member) {
     return canTakePodsBack(facts, member) ? awaitRecovery(facts) : undefined
+  },
+  function hasNoEarlierDamage(facts, member) {
+    const problem = canTakePodsBack(facts, member) ? damageBeforeRemoval(facts, member) : undefined
+    return problem && keepMachine(facts, problem)
   },
   function leavesServedDaemons(facts, member) {
     const problem = lastDaemonsProblem(facts, [member])

@@ -32,6 +32,7 @@ import {
   serviceWithoutPrimary,
   shortfall,
   type WorkloadHealth,
+  waitsForBatch,
   workloadHealth,
 } from '../workload-health.ts'
 import {
@@ -169,6 +170,18 @@ export function damageProblem(facts: RunFacts, going: readonly ClusterNode[]): P
     !isSuspect(member)
   const holds = (damage: Damage): boolean => going.some((one) => isUntouched(one) && !isReverted(facts, one, damage))
   return problemOf(facts, remainingDamage(facts).filter(holds))
+}
+
+/**
+ * Returns a problem if the machine of a drained node must stay, because workloads still lack pods after an earlier
+ * operation. A resume reaches such a node without the checks of a new batch. Workloads whose pods wait for the node's
+ * replacement do not count.
+ */
+export function damageBeforeRemoval(facts: RunFacts, member: ClusterNode): Problem | undefined {
+  const waits = (uid: string): boolean =>
+    findWorkload(facts, uid)?.pods.some((pod) => lacksNode(pod) && waitsForBatch(facts, pod)) === true
+  const holds = (one: Damage): boolean => !waits(one.uid) && !isReverted(facts, member, one)
+  return isDamaged(facts, member) ? undefined : problemOf(facts, remainingDamage(facts).filter(holds))
 }
 
 /** Returns why automatic mode must not take down these nodes, or undefined if it may. */
