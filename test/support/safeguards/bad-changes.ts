@@ -98,6 +98,25 @@ export const BAD_CHANGES = {
     // Where nodes return, the default soak is a share of a batch's duration, which may be too short to find this.
     expects: (way) => (way.fate === 'returns' ? { ends: 'either' } : failsTrial(way)),
   },
+  'pods crash on targets, and one already did before': {
+    chosen: 4,
+    apps: [deployment('web', 4)],
+    settings: { soak: '20s' },
+    async begin(cell) {
+      cell.script(
+        cell.pods('web').find(({ spec }) => spec.nodeName === 'worker-1'),
+        { 'crash-after': '2s' },
+      )
+      await cell.clock.advance(60_000)
+      onTargets({ 'crash-after': '2s' })(cell)
+    },
+    // Where the crashing pod moves straight to a target, its failure there says nothing, and costs one more node.
+    expects: (way) => ({
+      ...stopsInTime(way, /suspect/i),
+      costs: COST_OF_BAD_CHANGE[way.fate] + 1,
+      keeps: { web: way.fate === 'returns' ? 3 : 2 },
+    }),
+  },
   'a start-first pod would crash': {
     apps: [WEB, deployment('solo', 1)],
     settings: { soak: '20s' },

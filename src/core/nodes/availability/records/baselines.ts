@@ -1,7 +1,7 @@
 /** Records how many Ready pods each workload had before its evictions, which is what it has to get back. */
 
 import type { Service } from '../../../../api/builtin/core.ts'
-import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
+import { containerStatusesOf, type TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { MAX_FLAPPING, MAX_SERVICES, type WorkloadRecord } from '../../../../api/v1alpha1/availability-status.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
@@ -11,8 +11,8 @@ import type { RunFacts } from '../../state/run-facts.ts'
 import { bounded, withLatest } from '../../state/stored-lists.ts'
 import { controllerRecords } from '../evicted-pods.ts'
 import { isKeptNow } from '../index.ts'
-import { primaryServices } from '../members.ts'
-import { isFlapping } from '../pod-health.ts'
+import { hasMembers, primaryServices } from '../members.ts'
+import { hasCrashedBefore, isFlapping } from '../pod-health.ts'
 import { hasSickPod } from '../sick-workloads.ts'
 import { podWebhooks } from '../webhooks.ts'
 import { workloadHealth } from '../workload-health.ts'
@@ -31,18 +31,29 @@ import {
 } from '../workloads.ts'
 
 /**
- * Returns the pods that were already crashing repeatedly before the eviction. They are recorded only once, because
+ * Returns true if the workload's crashing pods have been replaced by sound ones, beside replicas that never crashed. The
+ * fault then lay with those pods or their nodes. The members of a database may take their fault along in their volume.
+ */
+function hasStoppedFlapping(facts: RunFacts, workload: Workload, { flapping, ready }: WorkloadRecord): boolean {
+  if (!flapping || ready === 0 || workload.kind === 'Other' || hasMembers(workload)) return false
+  const pods = workloadHealth(facts, workload).ready
+  return pods.length >= workload.wanted && !pods.some((pod) => containerStatusesOf(pod).some(hasCrashedBefore))
+}
+
+/**
+ * Returns the pods that were already crashing repeatedly before the eviction. No further ones are recorded, because
  * later failures may be caused by the operation. Pods on a node that an earlier operation has probably broken do not
  * count, so their workload has to get them back.
  */
 function flappingOf(
   facts: RunFacts,
-  { pods }: Workload,
+  workload: Workload,
   record: WorkloadRecord | undefined,
 ): { flapping: number; flappingPods: string[] | undefined } {
+  if (record && hasStoppedFlapping(facts, workload, record)) return { flapping: 0, flappingPods: undefined }
   if (record !== undefined) return { flapping: record.flapping ?? 0, flappingPods: record.flappingPods }
   const isOnSuspectNode = (pod: TrimmedPod): boolean => facts.byName.get(nodeNameOf(pod))?.node?.suspect !== undefined
-  const found = pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now) && !isOnSuspectNode(pod))
+  const found = workload.pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now) && !isOnSuspectNode(pod))
   return {
     flapping: found.length,
     flappingPods: bounded(
