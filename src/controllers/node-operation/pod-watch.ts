@@ -8,7 +8,6 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { MAX_RECORDED } from '../../api/v1alpha1/availability-status.ts'
-import type { OperationLock } from '../../api/v1alpha1/managed-cluster-status.ts'
 import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
 import { isPreempted } from '../../core/drain/pod.ts'
 import { recordFromTotals } from '../../core/nodes/availability/records/gap-totals.ts'
@@ -99,7 +98,9 @@ export class PodWatch {
     this.#history = [...this.#history, ...(this.#events ?? [])]
       .filter(({ at }) => facts.now - at < HISTORY_MS)
       .slice(-MAX_EVENTS)
-    const events = this.#events ?? (hasBegun(facts.lock, this.#isInherited) ? undefined : [])
+    // An operation may start before the caches have synced, which is no unwatched time unless an earlier process has watched.
+    const hasBegun = this.#isInherited || (facts.lock.batch ?? facts.lock.batches) !== undefined
+    const events = this.#events ?? (hasBegun ? undefined : [])
     this.#record = recordGaps(facts, record, { events, history: this.#history, heardAt })
     this.#events = []
   }
@@ -134,14 +135,6 @@ export class PodWatch {
     if ((this.#events?.length ?? 0) > MAX_EVENTS) this.#events = undefined
   }
 }
-
-/**
- * Reports whether an operation has started its first batch. Before that, missing pod events are not recorded as an
- * unwatched period, because an operation may start before the caches have synced. A run that was killed in its first
- * batch resumes without that batch if the nodes are done.
- */
-const hasBegun = ({ batch, batches, done = 0 }: OperationLock, isInherited: boolean): boolean =>
-  (batch ?? batches) !== undefined || (isInherited && done > 0)
 
 const hasStoppedItself = ({ type, object }: Change<TrimmedPod>): boolean =>
   type !== 'DELETED' && !isDeleting(object) && (object.spec?.restartPolicy ?? 'Always') !== 'Always'
