@@ -94,6 +94,8 @@ const REPAIR_PODS = 'find out with `kubectl describe pod` why those pods do not 
 const RETIREMENT_REMEDIES: Readonly<Record<string, string | undefined>> = {
   NoRoom: 'add a node or relax the constraints of the pods; if an autoscaler adds nodes, use --make-room',
   NodeSuspect: 'find out why pods do not work on the suspect node',
+  NodeNotEmpty:
+    'switch off the machine of a node that is down, and add --assume-done with its name; or move the pods that have come back',
   NodeTimeout: 'remove what the node waits for, or raise --node-timeout',
   OldPoolGrows:
     'keep the old pool from growing, and retire its new nodes too with --abort and a new run; or accept them with --resume --allow-pool-growth',

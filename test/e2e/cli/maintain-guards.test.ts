@@ -58,6 +58,17 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
     expectPrinted(repair!, resumed.output())
   })
 
+  test('SIGTERM and a later --abort both say that a moved pod fails', async () => {
+    await using world = await startMaintainWorld(cli)
+    await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: 'true' })
+    const run = world.maintain()
+    await run.says('not run on worker-1')
+    run.child.kill('SIGTERM')
+    await expectEnd(run, 143, 'its last state was: ')
+    const { output } = await world.shell('kobe node maintain --abort --yes').ended
+    expect(output).toMatch(/interrupted before its moved pods were known to run.* not run on worker-1/)
+  })
+
   test('a first Node that vanishes stops the run, and a resume goes on without it', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-1', 'hold; exit 255')

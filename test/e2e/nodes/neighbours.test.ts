@@ -154,7 +154,7 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
       group.name === 'fast' ? { ...group, settings: { image: 'v3' } } : group,
     )
     await demo.patchSpec({ nodeGroups })
-    await demo.cli('node cancel demo')
+    expect((await demo.cli('node cancel demo --wait')).output).toContain('left for the next rotation')
     await demo.idle()
     expect(newNodes().map((node) => node.metadata.labels?.[Label.rotation])).not.toContain('updated')
     await demo.patchNode(metadata.name, { spec: { taints: null } })

@@ -128,8 +128,12 @@ function judged(
 ): ExitCode {
   const { phase } = operation
   if (failOnLeftOut && phase === 'Succeeded' && operation.progress?.skipped) throw leftOutError(operation)
-  if (phase === 'Succeeded' || (isCancelWanted && phase === 'Cancelled')) return EXIT.ok
-  throw failureOf(context, operation)
+  if (phase === 'Succeeded') return EXIT.ok
+  if (!isCancelWanted || phase !== 'Cancelled') throw failureOf(context, operation)
+  // No error follows that would say what the operation has left behind, such as failing pods.
+  const cause = context.format === 'text' && hasRemarks(operation) ? causeText(context, operation) : undefined
+  if (cause) context.output.say('', cause)
+  return EXIT.ok
 }
 
 const howToResume = (operation: OperationView): string | undefined =>

@@ -59,7 +59,9 @@ const skip = (why: string): NextStep => ({ step: 'Skipped', change: { skipped: t
 const detailsOf = ({ progress, message }: DrainFacts): string => progress?.details ?? message
 
 const abandon = (drain: DrainFacts | undefined): NextStep =>
-  skip(`drain cancelled${drain === undefined ? '' : `: ${detailsOf(drain)}`}`)
+  drain?.outcome === 'Drained'
+    ? skip('cancelled after its drain')
+    : skip(`drain cancelled${drain === undefined ? '' : `: ${detailsOf(drain)}`}`)
 
 /**
  * Returns a step that skips the node if it is annotated do-not-disrupt or its drain is abandoned, so that it returns to

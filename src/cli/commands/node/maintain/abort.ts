@@ -31,6 +31,8 @@ import {
 interface Leftovers {
   readonly damage: readonly string[]
   readonly unverified: readonly string[]
+  /** The last message of a run that was killed while moved pods failed or had not recovered. Such a run has no `damage`. */
+  readonly unsettled?: string
   /** The nodes in service that have had the same command as a suspect node. */
   readonly sameChange?: readonly string[]
   /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
@@ -41,22 +43,28 @@ interface Leftovers {
 
 function leftoversOf({ request }: Session, record: RunRecord | undefined, nodes: readonly Node[]): Leftovers {
   const { operation, unverifiedNodes = [], damage = [] } = record?.cluster ?? {}
-  const short = damage.map(({ name }) => name)
+  const isUnsettled = operation?.failingSince !== undefined || operation?.workloads?.some(({ recovered }) => !recovered)
+  const ofPods = {
+    damage: damage.map(({ name }) => name),
+    ...(isUnsettled && { unsettled: record?.operation?.message ?? 'unknown' }),
+  }
   if (request.verb === 'retire')
-    return { damage: short, unverified: [], ...nodesToGiveBack(request.selection.selector, record, nodes) }
+    return { ...ofPods, unverified: [], ...nodesToGiveBack(request.selection.selector, record, nodes) }
   const unverified = (operation?.watched ?? unverifiedNodes)
     .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)))
     .map(({ name }) => name)
   const suspects = nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
   const changed = [...((suspects.length > 0 && record?.commands) || [])].filter(([, command]) => isFinished(command))
   const sameChange = changed.map(([name]) => name).filter((name) => !suspects.includes(name))
-  return { damage: short, unverified, ...(sameChange.length > 0 && { sameChange }) }
+  return { ...ofPods, unverified, ...(sameChange.length > 0 && { sameChange }) }
 }
 
-function warningsOf({ damage, unverified, sameChange = [], commanded = [] }: Leftovers): string[] {
+function warningsOf({ damage, unsettled, unverified, sameChange = [], commanded = [] }: Leftovers): string[] {
   return [
     damage.length > 0 &&
       `When the run stopped, these had not recovered: ${damage.join(', ')}. Check them, because no run waits for them after an abort.`,
+    unsettled !== undefined &&
+      `The run was interrupted before its moved pods were known to run. Check them, because no run waits for them after an abort. Its last state was: ${unsettled}`,
     unverified.length > 0 &&
       `When the run stopped, the change of ${unverified.join(', ')} was not verified. Check that, because an abort returns uncordoned nodes to the load balancers.`,
     sameChange.length > 0 &&

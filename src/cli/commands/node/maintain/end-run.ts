@@ -1,7 +1,7 @@
 /** Cleans up after a run of `kobe node maintain` or `retire`, reports what is left to do, and chooses the exit code. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
-import { byCause, remedyFor } from '../../../../api/causes.ts'
+import { byCause, remedyFor, withoutCodes } from '../../../../api/causes.ts'
 import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED } from '../../../../api/v1alpha1/operation-result.ts'
@@ -223,8 +223,9 @@ function judge(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): 
       code,
       exitCode: EXIT.operationFailed,
     })
+  const last = run.runner.operation?.status?.message
   throw new UserError('the run was interrupted', {
-    why,
+    why: why ?? (last && `its last state was: ${withoutCodes(last)}`),
     fix,
     code,
     exitCode: interruptCode(ending.signal.aborted ? ending.signal : context.signal),
