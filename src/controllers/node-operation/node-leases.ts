@@ -49,7 +49,7 @@ export class NodeLeases {
   async observe(observed: NodesObserved, session: ClusterSession | undefined): Promise<NodesObserved['leases']> {
     const lock = lockOf(observed.cluster)
     if (session === undefined || lock?.uid !== observed.operation.metadata.uid) return undefined
-    const facts = runFacts(observed, lock, this.#clock.now())
+    const facts = runFacts({ ...observed, leases: this.#readings }, lock, this.#clock.now())
     const names = lock.outcome === undefined ? reliedOnNodes(facts) : []
     this.#forgetOthers(facts, new Set(names))
     const due = names.filter((name) => !this.#absentAt.has(name) && needsReading(this.#readings.get(name), facts.now))

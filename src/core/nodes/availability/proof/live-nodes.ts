@@ -42,7 +42,9 @@ export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
   // The replacements of a running batch join before its drain, and must not take the place of the previous batch's.
   const earlier = returned.filter(({ claimedAt }) => claimedAt < (facts.batch?.startedAt ?? ''))
   const lastBatch = [...lastBatchOf(returned), ...lastBatchOf(earlier)]
-  const names = [...lastBatch.map(({ name }) => name), ...nodesOfProof(facts), ...nodesOfOtherMembers(facts)]
+  // A node that has fallen silent stays in doubt, also if the pod for which it was read has been deleted since.
+  const silent = [...(facts.observed.leases?.keys() ?? [])].filter((name) => isSilent(facts, name))
+  const names = [...lastBatch.map(({ name }) => name), ...nodesOfProof(facts), ...nodesOfOtherMembers(facts), ...silent]
   return [...new Set(names)].filter((name) => !facts.entries.has(name) && facts.byName.get(name)?.node?.ready)
 })
 
