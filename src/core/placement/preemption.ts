@@ -56,7 +56,10 @@ export function findPreemption(
   return likely && { ...likely, harm: places.every(harmOf) ? harmOf(likely) : undefined }
 }
 
-/** Returns the pods that this pod, or its successor, would preempt if it were scheduled now on any node but those that are `leaving`. */
+/**
+ * Returns the pods that this pod, or its successor, may preempt if it is scheduled now on any node but those that are
+ * `leaving`. A single free place does not rule that out, because another pod that moves at the same time may take it.
+ */
 export function victimsOfPod(
   facts: SchedulingFacts,
   pod: TrimmedPod,
@@ -68,10 +71,14 @@ export function victimsOfPod(
   const search = { closed: closeNodes(snapshot, leaving, UNSCHEDULABLE), preferred: [], before: 0 }
   return snapshot.trial(() => {
     snapshot.removePod(pod)
-    if (findPlace(snapshot, pod, search).host !== undefined) return []
-    return findPreemption({ facts, search, taken: new Set() }, pod)?.victims ?? []
+    const { host } = findPlace(snapshot, pod, search)
+    const elsewhere = host ? without(search, host) : search
+    if (host !== undefined && findPlace(snapshot, pod, elsewhere).host !== undefined) return []
+    return findPreemption({ facts, search: elsewhere, taken: new Set() }, pod)?.victims ?? []
   })
 }
+
+const without = (search: Search, { at }: Host): Search => ({ ...search, closed: new Map([...search.closed, [at, []]]) })
 
 function residentsToPreempt({ budgets }: SchedulingFacts, pod: TrimmedPod, host: Host, check: NodeCheck): Resident[] {
   const { lower = [], staying = [] } = Object.groupBy(host.residents, (one) =>
@@ -99,7 +106,7 @@ function lostService(
   host: Host,
   victims: readonly TrimmedPod[],
 ): string | undefined {
-  const elsewhere = { ...search, closed: new Map([...search.closed, [host.at, []]]) }
+  const elsewhere = without(search, host)
   const hasNoPlace = (pod: TrimmedPod): boolean =>
     !needsNewPlace(pod) || findPlace(snapshotOf(facts), pod, elsewhere).judgement.verdict === 'DoesNotFit'
   const lost = victims
