@@ -23,8 +23,8 @@ export class BadChange {
   readonly #context: FaultContext
   readonly #apps: readonly App[]
   #breaks: Ingredient['breaksNodes']
-  /** UIDs of the pods that fail through the change. */
-  readonly #spoiled = new Set<string>()
+  /** By UID: when the pods that fail through the change got their nodes. */
+  readonly #spoiled = new Map<string, number>()
   /** The nodes on which a pod has failed through the change. No other node has given a reason to suspect it. */
   readonly #spoiledOn = new Set<string>()
   /** The nodes that an earlier operation has left as suspect, and that nobody has uncordoned or changed since. */
@@ -87,7 +87,7 @@ export class BadChange {
     if (how === undefined || kind === 'DaemonSet' || only !== name || !this.#isBroken(pod.spec.nodeName)) return
     if (!podsOfApp(this.#context.api, name!).some(({ metadata }) => metadata.uid === pod.metadata.uid)) return
     this.hasStruck = true
-    this.#spoiled.add(pod.metadata.uid)
+    this.#spoiled.set(pod.metadata.uid, this.#context.clock.now())
     this.#spoiledOn.add(pod.spec.nodeName)
     this.#context.api.patch(
       PODS,
@@ -135,13 +135,14 @@ export class BadChange {
     const { api, clock, report } = this.#context
     const isSound = (node: string): boolean =>
       !this.#spoiledOn.has(node) && !hasOtherFault(node) && !this.#blamed.has(node)
-    const ageOf = ({ metadata }: Stored): number => clock.now() - Date.parse(metadata.creationTimestamp)
     // A pod that is only not Ready fails when its node's time is up, and that time began before the pod did.
-    const isOverdue = (pod: Stored): boolean => ageOf(pod) > nodeTimeoutMs(api) * 0.9
+    const isOverdue = ({ metadata }: Stored): boolean =>
+      clock.now() - Date.parse(metadata.creationTimestamp) > nodeTimeoutMs(api) * 0.9
     const victim = this.#failing() ?? this.#victims().find(isOverdue)
     const node = victim?.spec.nodeName
     // Something else may end the operation before the node is due to become suspect.
-    const isTooEarly = victim !== undefined && ageOf(victim) < PATIENCE_MS && phase !== 'Succeeded'
+    const isTooEarly =
+      clock.now() - (this.#spoiled.get(victim?.metadata.uid) ?? 0) < PATIENCE_MS && phase !== 'Succeeded'
     if (node !== undefined && !suspects.includes(node) && !(isTooEarly && names(message, `not run on .*${node}`)))
       report('Untruth', `pods fail on ${node}, which is not named as suspect in: ${message}`)
     for (const { metadata, spec } of api.all(NODES).filter((one) => suspects.includes(one.metadata.name))) {
