@@ -146,7 +146,7 @@ export interface RunRecord {
    * because the operation that recorded them has ended. A retirement also keeps the workloads that it has moved, so that
    * its resume ends no machine while one of them is down again.
    */
-  readonly lastBatch?: { readonly group: string } & Pick<OperationLock, 'daemons' | 'workloads'>
+  readonly lastBatch?: { readonly group: string } & Pick<OperationLock, 'daemons' | 'workloads' | 'evicted'>
 }
 
 export function wayOfRun({ retirement, drill }: RunOptions): CommandLineWay {

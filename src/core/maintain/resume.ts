@@ -152,6 +152,18 @@ export function interruptedTest(record: RunRecord, nodes: readonly Node[]): Susp
 }
 
 /**
+ * Returns the records of the workloads that a retirement had moved when it stopped. Short ones are left to
+ * `status.damage`, unless a drained node is about to get its command again: its pods must then pass a new soak. They
+ * count as recovered, so that a new revision clears them as it clears the damage.
+ */
+function earlierMoves({ lastBatch, options }: RunRecord, hasBatch: boolean): Partial<OperationLock> {
+  const { workloads, evicted } = (!options.overrides?.acceptDamage && lastBatch) || {}
+  if (workloads === undefined) return {}
+  if (!hasBatch) return { workloads: workloads.filter(({ recovered }) => recovered) }
+  return omitUndefined({ workloads: workloads.map((one) => ({ ...one, recovered: true })), evicted })
+}
+
+/**
  * Returns the status of the ManagedCluster with which a resumed run starts, locked for the given operation. If the run
  * was killed, the lock keeps its records of the affected workloads. If the run ended, those of short workloads are in
  * `status.damage`, and a retirement takes over the others.
@@ -164,7 +176,7 @@ export function resumedStatus(
 ): ManagedClusterStatus {
   const startedAt = formatTimestamp(now)
   const batch = resumedBatch(record, nodes, startedAt)
-  const { daemons, workloads } = record.lastBatch ?? {}
+  const { daemons } = record.lastBatch ?? {}
   const inBatch = daemons?.nodes.filter((one) => batch?.nodes.some((entry) => entry.name === one.name)) ?? []
   const test = interruptedTest(record, nodes)
   const operation = omitUndefined<OperationLock>({
@@ -174,7 +186,7 @@ export function resumedStatus(
     startedAt,
     wanted: NODE_GROUPS.map((group) => ({ name: group.name, settings: {} })),
     daemons: daemons && { ...daemons, nodes: inBatch },
-    workloads: record.options.overrides?.acceptDamage ? undefined : workloads,
+    ...earlierMoves(record, batch !== undefined),
     ...record.cluster?.operation,
     name,
     uid,
@@ -206,10 +218,10 @@ export function needsCopy(record: RunRecord, { cluster, operation }: Statuses, i
 export function withStatuses(record: RunRecord, { cluster, operation }: Statuses): RunRecord {
   const { batch, daemons } = cluster?.operation ?? {}
   const last: RunRecord['lastBatch'] = batch ? omitUndefined({ group: batch.group, daemons }) : record.lastBatch
-  // Workloads that have not recovered are in `status.damage`. While an operation runs, its lock has all of them.
-  const moved = record.cluster?.operation?.workloads?.filter(({ recovered }) => recovered) ?? last?.workloads
-  const workloads = cluster?.operation === undefined && record.options.retirement ? moved : undefined
-  const lastBatch = last && omitUndefined({ ...last, workloads })
+  // While an operation runs, its lock has the records of what has moved.
+  const keepsMoves = cluster?.operation === undefined && record.options.retirement !== undefined
+  const { workloads, evicted } = (keepsMoves && (record.cluster?.operation ?? last)) || {}
+  const lastBatch = last && omitUndefined({ ...last, workloads, evicted })
   return omitUndefined<RunRecord>({ ...record, cluster, operation, lastBatch })
 }
 

@@ -196,25 +196,27 @@ test('the plan of a resume with no node left says what the run would wait for', 
 })
 
 describe('a retirement whose command has failed', () => {
-  /** The command fails once. The moved pod crashes from then on, or from just after the run has ended. */
-  function resumeAfterCrash(when: 'before the end' | 'after the end', overrides = {}) {
+  const TIMES = ['before the end', 'after the end', 'early in the resume'] as const
+
+  /** The command fails once, and the moved pod crashes from the given time on. */
+  function resumeAfterCrash(when: (typeof TIMES)[number], overrides = {}) {
     const hazard: Hazard = { chosen: 1, apps: [deployment('solo', 1)], expects: () => ({ ends: 'either' }) }
     const commands: string[] = []
     let resumed: Stored
     async function run(world: MessyWorld, cell: Cell): Promise<Stored> {
-      const crash = async (): Promise<void> => {
-        cell.script(cell.pods('solo')[0], { 'crash-after': '1s', 'never-ready': 'true' })
-        await cell.clock.after(10_000)
-      }
+      const crash = (): void => cell.script(cell.pods('solo')[0], { 'crash-after': '1s', 'never-ready': 'true' })
       const options = { retirement: { replaces: false, hasCommand: true }, nodeTimeout: '1m' }
       const selector = { names: ['worker-1'] }
       world.stopOperator()
       const fail = async () => {
-        if (when === 'before the end') await crash()
+        if (when === 'before the end') crash()
+        await cell.clock.after(10_000)
         return 1
       }
       expect((await runVirtually(world, { selector, options, command: fail })).phase).toBe('Failed')
-      if (when === 'after the end') await Promise.all([crash(), cell.clock.advance(10_000)])
+      if (when === 'after the end') crash()
+      await cell.clock.advance(10_000)
+      if (when === 'early in the resume') cell.clock.setTimer(20_000, crash)
       const command = async (node: string) => commands.push(node) - 1
       resumed = await runVirtually(world, { selector, options: { ...options, overrides }, command })
       return resumed
@@ -222,11 +224,8 @@ describe('a retirement whose command has failed', () => {
     return runCell(hazard, { ...WAYS.retire, run }).then(() => ({ commands, message: resumed.message }))
   }
 
-  test.each(['before the end', 'after the end'] as const)(
-    'keeps the machine if its pod has crashed %s',
-    async (when) => {
-      expect(await resumeAfterCrash(when)).toEqual({ commands: [], message: expect.stringContaining('default/solo') })
-      expect((await resumeAfterCrash(when, { acceptDamage: true })).commands).toEqual(['worker-1'])
-    },
-  )
+  test.each(TIMES)('keeps the machine if its pod has crashed %s', async (when) => {
+    expect(await resumeAfterCrash(when)).toEqual({ commands: [], message: expect.stringContaining('default/solo') })
+    expect((await resumeAfterCrash(when, { acceptDamage: true })).commands).toEqual(['worker-1'])
+  })
 })

@@ -15,6 +15,7 @@ import { FINDINGS } from '../../drain/preview.ts'
 import type { Note } from '../../plan.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/blocking-pods.ts'
 import { isFlapping } from '../availability/pod-health.ts'
+import { remainingDamage } from '../availability/records/damage.ts'
 import { MAX_NAMED } from '../availability/records/interruptions.ts'
 import { lastingRefusal } from '../availability/refusals/refusals.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
@@ -171,13 +172,15 @@ export function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]) {
 }
 
 export function alreadyShort(facts: RunFacts): string[] {
+  // The operation does wait for what an earlier one has left short.
+  const damaged = new Set(remainingDamage(facts).map(({ name }) => name))
   const workloads = allWorkloads(facts).map((one) => ({
     name: one.name,
     all: one.wanted,
     ready: workloadHealth(facts, one).ready,
   }))
   return [...workloads, ...daemonPods(facts)]
-    .filter(({ all, ready }) => ready.length < all)
+    .filter(({ name, all, ready }) => ready.length < all && !damaged.has(name))
     .map(({ name, all, ready }) => `${name} (${ready.length} of ${all} Ready)`)
 }
 

@@ -51,12 +51,12 @@ const CHECKS: readonly Check[] = [
     const problem = facts.profile.leavesNoPod && isServing(member) ? notEmptyProblem(facts, [member.name]) : undefined
     return problem && failStep(problem.reason, problem.message)
   },
-  function hasRecoveredWorkloads(facts, member) {
-    return canTakePodsBack(facts, member) ? awaitRecovery(facts) : undefined
-  },
   function hasNoEarlierDamage(facts, member) {
     const problem = canTakePodsBack(facts, member) ? damageBeforeRemoval(facts, member) : undefined
     return problem && keepMachine(facts, problem)
+  },
+  function hasRecoveredWorkloads(facts, member) {
+    return canTakePodsBack(facts, member) ? awaitRecovery(facts) : undefined
   },
   function leavesServedDaemons(facts, member) {
     const problem = lastDaemonsProblem(facts, [member])
