@@ -53,8 +53,8 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
     [
       'a batch takes all nodes that a workload fits',
       'availability/blocking-pods',
-      'return isAtRisk ?',
-      'return false ?',
+      'if (!isAtRisk) return []',
+      'return []',
       'nodes-web-pair-full',
     ],
     ['a pinned pod is waited for', HEALTH, '&& !waitsForBatch(facts, pod)', '', 'nodes-web-pinned'],

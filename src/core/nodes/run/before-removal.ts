@@ -51,12 +51,8 @@ const CHECKS: readonly Check[] = [
     const problem = facts.profile.leavesNoPod && isServing(member) ? notEmptyProblem(facts, [member.name]) : undefined
     return problem && failStep(problem.reason, problem.message)
   },
-  function hasNoEarlierDamage(facts, member) {
-    const problem = canTakePodsBack(facts, member) ? damageBeforeRemoval(facts, member) : undefined
-    return problem && keepMachine(facts, problem)
-  },
   function hasRecoveredWorkloads(facts, member) {
-    return canTakePodsBack(facts, member) ? awaitRecovery(facts) : undefined
+    return canTakePodsBack(facts, member) ? awaitRecovery(facts, member) : undefined
   },
   function leavesServedDaemons(facts, member) {
     const problem = lastDaemonsProblem(facts, [member])
@@ -110,9 +106,9 @@ function startingProblem(facts: RunFacts): Problem | undefined {
 }
 
 /** Returns a step that keeps the machine until the evicted pods are Ready elsewhere, except those that wait for its replacement. */
-function awaitRecovery(facts: RunFacts): NextStep | undefined {
+function awaitRecovery(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const waiting = displacedPods(facts).filter((pod) => schedulingFailureOf(pod) && waitsForBatch(facts, pod))
-  const problem = strandedProblem(facts, waiting) ?? startingProblem(facts)
+  const problem = damageBeforeRemoval(facts, member) ?? strandedProblem(facts, waiting) ?? startingProblem(facts)
   if (problem === undefined) return undefined
   const isOverdue = waiting.some((pod) => facts.now >= createdAt(pod) + MAX_WAIT_BESIDE_PENDING_MS)
   const advice = `if it depends on ${someOf(waiting.map(podName))}, which must wait for the new node, annotate it with ${Annotation.waitForReady}=false`
