@@ -205,7 +205,10 @@ function problemOf(resource: string, error: unknown): Unreadable {
  */
 const MAX_OWNERS_AGE_MS = 5_000
 
-/** The same before an eviction. A generation that is seen only afterwards would excuse the owner from replacing that pod. */
+/**
+ * How long that list is reused before an eviction. An earlier generation that Kobe sees only afterwards would end its
+ * wait for the evicted pod's successor.
+ */
 const MAX_FRESH_OWNERS_AGE_MS = 1_000
 
 function createOwnersReader({ client, clock }: Sources) {

@@ -75,6 +75,7 @@ export interface Reread {
   readonly freshness: Freshness
   /** The names of the nodes that are about to go down. Their pods and volumes are read from the API server. */
   readonly goingDown: ReadonlySet<string>
+  /** Whether pods are about to be evicted. */
   readonly evicts?: boolean
 }
 

@@ -9,7 +9,6 @@ import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
 import type { Suspicion } from '../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { NO_PROOF } from '../nodes/availability/proof/soak-record.ts'
-import { sameStatus } from '../status-equality.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
 import { currentBootId, isSuspectOfRun, nodesByName } from './node-changes.ts'
 import {
@@ -204,25 +203,3 @@ export function resumedStatus(
   })
   return { ...record.cluster, state: 'Updating', operation }
 }
-
-/**
- * Returns true if the controller's statuses have to be copied into the record. A resume cannot reconstruct the
- * ManagedCluster's status or the gaps, so those do not wait until a copy is due.
- */
-export function needsCopy(record: RunRecord, { cluster, operation }: Statuses, isDue: boolean): boolean {
-  if (cluster !== record.cluster) return true
-  return isDue ? operation !== record.operation : !sameStatus(operation?.gaps?.items, record.operation?.gaps?.items)
-}
-
-/** Returns the record with these statuses, and with what a resume needs from an operation that has ended. */
-export function withStatuses(record: RunRecord, { cluster, operation }: Statuses): RunRecord {
-  const { batch, daemons } = cluster?.operation ?? {}
-  const last: RunRecord['lastBatch'] = batch ? omitUndefined({ group: batch.group, daemons }) : record.lastBatch
-  // While an operation runs, its lock has the records of what has moved.
-  const keepsMoves = cluster?.operation === undefined && record.options.retirement !== undefined
-  const { workloads, evicted } = (keepsMoves && (record.cluster?.operation ?? last)) || {}
-  const lastBatch = last && omitUndefined({ ...last, workloads, evicted })
-  return omitUndefined<RunRecord>({ ...record, cluster, operation, lastBatch })
-}
-
-type Statuses = { readonly [Key in 'cluster' | 'operation']: RunRecord[Key] | undefined }

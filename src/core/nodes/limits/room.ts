@@ -112,7 +112,7 @@ function isAboutToEvict(member: ClusterNode): boolean {
 /** Caches the last placement of this reconcile, because choosing a batch and checking it ask about the same nodes, one after the other. */
 const lastPlaced = memoize((_facts: RunFacts): { nodes?: string; placements: PodPlacement[] } => ({ placements: [] }))
 
-/** Returns true for a node that is down, and whose removal would make its pods look for a place without bringing one. */
+/** Returns true for a node that is down and gets no replacement, until its drain is over. */
 const isRemovedWhileDown = ({ profile }: RunFacts, member: ClusterNode): boolean =>
   profile.fate === 'Removed' && !isServing(member) && member.drain?.outcome !== 'Drained'
 
