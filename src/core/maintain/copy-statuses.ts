@@ -22,6 +22,6 @@ export function withStatuses(record: RunRecord, { cluster, operation }: Statuses
   // While an operation runs, its lock has the records of what has moved.
   const keepsMoves = cluster?.operation === undefined && record.options.retirement !== undefined
   const { workloads, evicted } = (keepsMoves && (record.cluster?.operation ?? last)) || {}
-  const lastBatch = last && omitUndefined({ ...last, workloads, evicted })
+  const lastBatch = last && omitUndefined<typeof last>({ ...last, workloads, evicted })
   return omitUndefined<RunRecord>({ ...record, cluster, operation, lastBatch })
 }
