@@ -91,8 +91,14 @@ describe('a reservation and a drift recycle that overlap', () => {
     await world.until('its status says so', () => world.pool('a')?.status?.ready === 3)
     await world.quiet()
     world.history.floor('a', 2)
-    const failed = { healthy: false, at: world.clock.now() }
-    world.operator().deps.probes.set(world.instance('pool-a-1')!.metadata.uid, failed)
+    // A failed probe counts only for a moment, which a busy machine may spend before the lease is seen.
+    const failed = { healthy: false, at: world.clock.now() + 3_600_000 }
+    const { probes } = world.operator().deps
+    const { uid } = world.instance('pool-a-1')!.metadata
+    const set = probes.set.bind(probes)
+    set(uid, failed)
+    // The member's regular probe is due at a random time, and its success would make the lease take this member.
+    probes.set = (key, probe) => (key === uid ? probes : set(key, probe))
   }
 
   it('do not recycle a member while the reservation of another is on its way', async () => {
