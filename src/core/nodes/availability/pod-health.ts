@@ -69,6 +69,12 @@ const MAX_START_MS = 120_000
 
 export const createdAt = ({ metadata }: TrimmedPod): number => parseTimestamp(metadata.creationTimestamp) ?? 0
 
+/** Returns when a pod that is not Ready got its node. It may have been Pending for long before that. */
+export function scheduledAt(pod: TrimmedPod): number {
+  const scheduled = pod.status?.conditions?.find(({ type, status }) => type === 'PodScheduled' && status === 'True')
+  return parseTimestamp(scheduled?.lastTransitionTime) ?? createdAt(pod)
+}
+
 /** Returns true if the pod is new and has not failed. The caller must already know that it is not Ready. */
 export const isStarting = (pod: TrimmedPod, now: number): boolean =>
   now - createdAt(pod) < MAX_START_MS && failureOf(pod, now) === undefined

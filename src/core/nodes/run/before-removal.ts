@@ -31,7 +31,7 @@ import { isFailedReplacement } from '../state/ledger.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { batchDeadline, isServing, momentOf } from '../state/run-facts.ts'
+import { batchDeadline, drainStart, isServing, momentOf } from '../state/run-facts.ts'
 import type { NextStep } from '../state/step-view.ts'
 import { failStep, truncate } from '../state/step-view.ts'
 import { letsPodsWait } from '../state/surge.ts'
@@ -110,7 +110,9 @@ function awaitRecovery(facts: RunFacts, member: ClusterNode): NextStep | undefin
   const waiting = displacedPods(facts).filter((pod) => schedulingFailureOf(pod) && waitsForBatch(facts, pod))
   const problem = damageBeforeRemoval(facts, member) ?? strandedProblem(facts, waiting) ?? startingProblem(facts)
   if (problem === undefined) return undefined
-  const isOverdue = waiting.some((pod) => facts.now >= createdAt(pod) + MAX_WAIT_BESIDE_PENDING_MS)
+  // A pod that was Pending before the drain has not been waiting for this machine all that time.
+  const waitsSince = (pod: TrimmedPod): number => Math.max(createdAt(pod), drainStart(facts))
+  const isOverdue = waiting.some((pod) => facts.now >= waitsSince(pod) + MAX_WAIT_BESIDE_PENDING_MS)
   const advice = `if it depends on ${someOf(waiting.map(podName))}, which must wait for the new node, annotate it with ${Annotation.waitForReady}=false`
   return isOverdue ? failStep(problem.reason, `${problem.message}: ${advice}`) : keepMachine(facts, problem)
 }

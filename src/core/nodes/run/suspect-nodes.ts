@@ -20,7 +20,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Suspicion, WatchedNode } from '../../../api/v1alpha1/proof-status.ts'
 import { controllerKey, ownerName, refOfPod } from '../../drain/pod.ts'
 import { sameStatus } from '../../status-equality.ts'
-import { createdAt, hasCrashedBefore } from '../availability/pod-health.ts'
+import { createdAt, hasCrashedBefore, scheduledAt } from '../availability/pod-health.ts'
 import {
   describeUnready,
   failureOnNode,
@@ -147,9 +147,9 @@ function suspectForOwnFault(facts: RunFacts, planned: Step): Step | undefined {
 function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   const { lock, batch, now } = facts
   const { unready, failing } = unreadyOnTargets(facts)
-  // A pod that is unready but not failing counts only if it is at least half of `nodeTimeout` old. A pod that was
-  // created just before the deadline has had no time to start.
-  const slow = unready.filter((pod) => now - createdAt(pod) >= nodeTimeoutMs(facts) / 2)
+  // A pod that is unready but not failing counts only if it has had its node for half of `nodeTimeout`. A pod that
+  // was scheduled just before the deadline has had no time to start.
+  const slow = unready.filter((pod) => now - scheduledAt(pod) >= nodeTimeoutMs(facts) / 2)
   if (givesUpOnPods(planned) || (batch !== undefined && now >= batchDeadline(facts)))
     return [...new Set([...failing, ...slow])]
   const isOnTrial = workloadsOnTrial(facts).some(({ pods }) => failing.some((pod) => pods.includes(pod)))
