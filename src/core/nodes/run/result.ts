@@ -129,10 +129,12 @@ function causeOf(facts: RunFacts, outcome: Outcome): string {
 }
 
 function details(facts: RunFacts, outcome: Outcome, interruptions: readonly string[]): string {
+  const error = lastError(facts, outcome)
   const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
   return [
     outcome.phase === 'Failed' ? undefined : outcome.message,
-    lastError(facts, outcome),
+    // A long error must not push the outages beyond the limit of the message.
+    error && fitStatus(error, 0.6),
     ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
     ...interruptions,
     missingProof(facts, outcome),
@@ -241,12 +243,15 @@ function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
   const refused = reason === NodeReason.PodMustStay && !facts.batch ? pickBatch(facts, work)?.members : undefined
   // Suspect nodes are left out, because they have been drained already. If a pod without a controller seems to block
   // such a node, it usually belongs to the health check that blamed the node.
-  return work.queue
+  const blocked = work.queue
     .flatMap(({ candidates }) => candidates)
     .filter((one) => !isSuspect(one))
     .filter((one) => undrainable.has(one.name) && !facts.entries.has(one.name) && !refused?.includes(one))
-    .map(({ name }) => `${name}: ${undrainable.get(name)}`)
+  const explained = blocked.slice(0, MAX_EXPLAINED).map(({ name }) => `${name}: ${undrainable.get(name)}`)
+  return blocked.length > MAX_EXPLAINED ? [...explained, `also ${named(blocked.slice(MAX_EXPLAINED))}`] : explained
 }
+
+const MAX_EXPLAINED = 5
 
 /** Describes the nodes that are still cordoned or marked by Kobe, and the nodes of the batch that are stopped. */
 const leftBehind = (facts: RunFacts): string[] =>

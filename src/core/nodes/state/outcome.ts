@@ -8,8 +8,8 @@ import type { Step } from './step.ts'
 
 const MAX_MESSAGE = 4_000
 
-/** Cuts a message to the length that the status of an operation and a stored outcome allow. */
-export const fitStatus = (message: string): string => message.slice(0, MAX_MESSAGE)
+/** Cuts a message to the length that the status of an operation and a stored outcome allow, or to a share of it. */
+export const fitStatus = (message: string, share = 1): string => message.slice(0, MAX_MESSAGE * share)
 
 export function end({ observed, lock }: RunFacts, { phase, reason, message }: Outcome): Step {
   const outcome = { phase, reason, message: fitStatus(message) }
