@@ -120,7 +120,7 @@ export class BadChange {
     const isKnown = (pod: Stored): boolean => isBackingOff(pod) && !this.#justFailed.has(pod.metadata.uid)
     this.#harm(
       `${node} goes down`,
-      this.#victims().find((pod) => needsProof || isKnown(pod)),
+      this.#victims().find((pod) => (needsProof && this.#appOf(pod)!.kind !== 'Job') || isKnown(pod)),
     )
   }
 
