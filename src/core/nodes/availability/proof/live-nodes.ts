@@ -14,6 +14,7 @@ import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { hasMembers } from '../members.ts'
 import { findWorkload, isEndpoint, leavingWorkloads, nodeNameOf } from '../workloads.ts'
 import { hasPodsNeedingBatch, nodesOfProof } from './proof.ts'
+import { testedTargets } from './targets.ts'
 import { closedProblem, lastBatchOf, returnedNodes } from './watched-nodes.ts'
 
 const READING_LASTS_MS = 5_000
@@ -33,6 +34,15 @@ function nodesOfOtherMembers(facts: RunFacts): string[] {
     .flatMap(({ pods }) => pods.filter(isEndpoint).map(nodeNameOf))
 }
 
+const MAX_REPLACEMENTS = 10
+
+/** Returns the newest replacements that somebody else has launched. No batch has a record of them. */
+function foreignReplacements(facts: RunFacts): string[] {
+  if (facts.profile.fate !== 'Replaced' || facts.profile.launchesMachines) return []
+  const createdAt = (name: string): string => facts.byName.get(name)?.node?.createdAt ?? ''
+  return [...testedTargets(facts)].sort((a, b) => createdAt(a).localeCompare(createdAt(b))).slice(-MAX_REPLACEMENTS)
+}
+
 /**
  * Returns the Ready nodes outside of the batch that must be alive for the operation to go on: those of the last batch,
  * those that are testing the change, and those that run other members of a moved database.
@@ -44,7 +54,13 @@ export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
   const lastBatch = [...lastBatchOf(returned), ...lastBatchOf(earlier)]
   // A node that has fallen silent stays in doubt, also if the pod for which it was read has been deleted since.
   const silent = [...(facts.observed.leases?.keys() ?? [])].filter((name) => isSilent(facts, name))
-  const names = [...lastBatch.map(({ name }) => name), ...nodesOfProof(facts), ...nodesOfOtherMembers(facts), ...silent]
+  const names = [
+    ...lastBatch.map(({ name }) => name),
+    ...foreignReplacements(facts),
+    ...nodesOfProof(facts),
+    ...nodesOfOtherMembers(facts),
+    ...silent,
+  ]
   return [...new Set(names)].filter((name) => !facts.entries.has(name) && facts.byName.get(name)?.node?.ready)
 })
 
