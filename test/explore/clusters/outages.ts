@@ -129,9 +129,12 @@ export class Outages {
       Math.min(until, end) - shownAt >= TOLERANCE_MS
     const isUnwatched = (at: number): boolean =>
       unwatched.some((one: Stored) => Date.parse(one.since) <= at && at <= Date.parse(one.until))
+    // A run saves its record only when it is polled, which the harness does every two seconds.
+    const isUnsaved = (since: number): boolean =>
+      this.#kills.some((at) => since <= at && at - since <= 2 * TOLERANCE_MS)
     // The outage of a node without power begins before the pods show it, and Kobe has to be watching when they do.
     const isAdmitted = ({ isUnseen, since, shownAt = since }: Outage): boolean =>
-      (isUnseen && isUnwatched(since)) || (shownAt > since + TOLERANCE_MS && isUnwatched(shownAt))
+      ((isUnseen || isUnsaved(since)) && isUnwatched(since)) || (shownAt > since + TOLERANCE_MS && isUnwatched(shownAt))
     const isSame = (outage: Outage, { name, loses, since }: Stored): boolean =>
       outage.name === name &&
       outage.loses === loses &&
