@@ -1,5 +1,6 @@
 /** Judges a pod's health from its own status. `pod-state.ts` combines the result with what the operation has done. */
 
+import { findCondition } from '../../../api/builtin/common.ts'
 import { type ContainerStatus, containerStatusesOf, isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { causesOf, isFailure, type PodCause } from '../../../api/pod-causes.ts'
@@ -71,8 +72,8 @@ export const createdAt = ({ metadata }: TrimmedPod): number => parseTimestamp(me
 
 /** Returns when a pod that is not Ready got its node. It may have been Pending for long before that. */
 export function scheduledAt(pod: TrimmedPod): number {
-  const scheduled = pod.status?.conditions?.find(({ type, status }) => type === 'PodScheduled' && status === 'True')
-  return parseTimestamp(scheduled?.lastTransitionTime) ?? createdAt(pod)
+  const scheduled = findCondition(pod.status?.conditions, 'PodScheduled')
+  return parseTimestamp(scheduled?.status === 'True' ? scheduled.lastTransitionTime : undefined) ?? createdAt(pod)
 }
 
 /** Returns true if the pod is new and has not failed. The caller must already know that it is not Ready. */

@@ -1,5 +1,6 @@
 /** Recognizes the workers that somebody else, such as an autoscaler, adds during an operation. */
 
+import { findCondition } from '../../../api/builtin/common.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
@@ -28,7 +29,7 @@ interface Registration {
  * reporting counts as down instead.
  */
 export function isStartingUp({ conditions, createdAt }: Registration): boolean {
-  const ready = conditions?.find(({ type }) => type === 'Ready')
+  const ready = findCondition(conditions, 'Ready')
   if (ready === undefined) return true
   return ready.status === 'False' && momentOf(ready.lastTransitionTime, 0) - momentOf(createdAt, 0) <= REGISTRATION_MS
 }

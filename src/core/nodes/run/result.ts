@@ -15,8 +15,7 @@ import { describeDeletedPods } from '../availability/records/forced-pods.ts'
 import { endedJobs, notAwaited, titled } from '../availability/records/interruptions.ts'
 import { disturbedWorkloads, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nameWithKind } from '../availability/workloads.ts'
-import { undrainableNodes } from '../batches/blocked-nodes.ts'
-import { pickBatch, workOf } from '../batches/pick-batch.ts'
+import { workOf } from '../batches/pick-batch.ts'
 import { unreadyHint } from '../batches/preflight.ts'
 import { describeOpenReplacements } from '../batches/replacements.ts'
 import { describeGaps, namesOfOngoingGaps } from '../gaps/report-gaps.ts'
@@ -36,6 +35,7 @@ import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../state/suspect.ts'
+import { alsoBlocked } from './also-blocked.ts'
 import { describeClosedSpares } from './beside-autoscalers.ts'
 import { formerSettings } from './former-settings.ts'
 import { nameWithPods } from './lost-cordons.ts'
@@ -234,24 +234,6 @@ const excludedNodes = (facts: RunFacts): string[] =>
         `${member.name}: it takes pods, but stays out of the load balancers until ${nameWithKind('DaemonSet', set)} is Ready on it`,
     ),
   )
-
-function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
-  if (phase !== 'Failed') return []
-  const undrainable = undrainableNodes(facts)
-  const work = workOf(facts)
-  // The nodes of the batch that could not begin are left out, because the failure's own message names them.
-  const refused = reason === NodeReason.PodMustStay && !facts.batch ? pickBatch(facts, work)?.members : undefined
-  // Suspect nodes are left out, because they have been drained already. If a pod without a controller seems to block
-  // such a node, it usually belongs to the health check that blamed the node.
-  const blocked = work.queue
-    .flatMap(({ candidates }) => candidates)
-    .filter((one) => !isSuspect(one))
-    .filter((one) => undrainable.has(one.name) && !facts.entries.has(one.name) && !refused?.includes(one))
-  const explained = blocked.slice(0, MAX_EXPLAINED).map(({ name }) => `${name}: ${undrainable.get(name)}`)
-  return blocked.length > MAX_EXPLAINED ? [...explained, `also ${named(blocked.slice(MAX_EXPLAINED))}`] : explained
-}
-
-const MAX_EXPLAINED = 5
 
 /** Describes the nodes that are still cordoned or marked by Kobe, and the nodes of the batch that are stopped. */
 const leftBehind = (facts: RunFacts): string[] =>
