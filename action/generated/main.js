@@ -958,10 +958,25 @@ const ENDED_PHASES = new Set([
 ]);
 const STALL_CHECK_INTERVAL_MS = 1e4;
 async function waitForLease(api, id, options = {}) {
+	const isUsable = (lease) => {
+		requireKubeconfigRight(lease);
+		return lease.kubeconfig !== void 0;
+	};
+	return await waitUntil(api, id, options, isUsable);
+}
+function requireKubeconfigRight({ id, kubeconfig_withheld: why }) {
+	if (why === void 0) return;
+	throw new KobeError("refused", `you may not use the cluster of ${id}`, {
+		why,
+		status: 403,
+		reason: "leases_forbidden"
+	});
+}
+function waitUntil(api, id, options, isEnough) {
 	const { signal, timeoutMs, onWaiting } = options;
 	const failIfStalled = createStallCheck(api, options);
 	let hasSeenFailure = false;
-	return await poll(api, {
+	return poll(api, {
 		signal,
 		timeoutMs,
 		intervalMs: 1e3,
@@ -979,7 +994,7 @@ async function waitForLease(api, id, options = {}) {
 			}, limits);
 		},
 		async isDone(lease, leftMs) {
-			if (lease.phase === "Bound" && lease.kubeconfig !== void 0) return true;
+			if (isEnough(lease) && lease.phase === "Bound") return true;
 			if (ENDED_PHASES.has(lease.phase)) throw ended(lease);
 			hasSeenFailure ||= lease.reason === "Backoff";
 			await onWaiting?.(lease);
@@ -1208,7 +1223,7 @@ var LeaseKeeper = class {
 			this.expiresAt = (await this.#api.call("extendLease", input, limits)).expires_at;
 			this.#options.onExtended?.(this.expiresAt);
 		} catch (error) {
-			if (!(error instanceof KobeError) || error.status !== 400 || ENDED_REASONS.has(error.reason)) throw error;
+			if (!(error instanceof KobeError && (error.status === 400 || error.status === 403)) || ENDED_REASONS.has(error.reason)) throw error;
 			this.#extendBy = void 0;
 			this.#options.onTrouble?.(error);
 		}

@@ -85,7 +85,7 @@ admin:
       maxTtl: 24h
       maxConcurrentLeases: 100
       maxExtensions: 10
-      leases: [view, release]
+      leases: [view, extend, release]
       quarantine: [view, retry, release]
       upgrades: [pause, resume, restart, undo]
       clusters:

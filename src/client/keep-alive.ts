@@ -170,9 +170,10 @@ class LeaseKeeper {
       this.expiresAt = (await this.#api.call('extendLease', input, limits)).expires_at
       this.#options.onExtended?.(this.expiresAt)
     } catch (error) {
-      // Unless the lease has ended, status 400 is taken to mean that the policy allows no more extensions. The keeper
-      // then stops extending, and the lease runs until it expires.
-      if (!(error instanceof KobeError) || error.status !== 400 || ENDED_REASONS.has(error.reason)) throw error
+      // Unless the lease has ended, status 400 or 403 is taken to mean that the policy allows no more extensions. The
+      // keeper then stops extending, and the lease runs until it expires.
+      const isRefused = error instanceof KobeError && (error.status === 400 || error.status === 403)
+      if (!isRefused || ENDED_REASONS.has(error.reason)) throw error
       this.#extendBy = undefined
       this.#options.onTrouble?.(error)
     }

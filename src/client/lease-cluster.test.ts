@@ -142,20 +142,25 @@ describe('a leased cluster', () => {
     })
   })
 
-  test('is extended by its TTL before it expires; a refusal is reported once and the cluster stays', async () => {
-    const soon = new Date(Date.now() + 1_000).toISOString()
-    answers[`GET /v1/leases/${ID}`] = (_, response) =>
-      sendJson(response, 200, { ...BOUND, ttl: '5s', expires_at: soon })
-    answers[`PATCH /v1/leases/${ID}`] = (_, response) =>
-      sendJson(response, 400, { error: 'Maximum extensions reached', reason: 'extension_budget_exhausted' })
-    const troubles: KobeError[] = []
-    const cluster = await lease({ idleTimeout: '1s', onTrouble: (error) => troubles.push(error) })
-    await clock.advance(1_000)
-    expect(sent(`POST /v1/leases/${ID}/heartbeat`)).toHaveLength(2)
-    await cluster.release()
-    expect(sent(`PATCH /v1/leases/${ID}`).map(({ body }) => JSON.parse(body))).toEqual([{ extend_ttl: '5s' }])
-    expect(troubles.map(({ reason }) => reason)).toEqual(['extension_budget_exhausted'])
-  })
+  test.each([
+    [400, 'extension_budget_exhausted'],
+    [403, 'pool_forbidden'],
+  ])(
+    'is extended by its TTL before it expires; a %i is reported once and the cluster stays',
+    async (status, reason) => {
+      const soon = new Date(Date.now() + 1_000).toISOString()
+      answers[`GET /v1/leases/${ID}`] = (_, response) =>
+        sendJson(response, 200, { ...BOUND, ttl: '5s', expires_at: soon })
+      answers[`PATCH /v1/leases/${ID}`] = (_, response) => sendJson(response, status, { error: 'Refused', reason })
+      const troubles: KobeError[] = []
+      const cluster = await lease({ idleTimeout: '1s', onTrouble: (error) => troubles.push(error) })
+      await clock.advance(1_000)
+      expect(sent(`POST /v1/leases/${ID}/heartbeat`)).toHaveLength(2)
+      await cluster.release()
+      expect(sent(`PATCH /v1/leases/${ID}`).map(({ body }) => JSON.parse(body))).toEqual([{ extend_ttl: '5s' }])
+      expect(troubles.map(({ reason }) => reason)).toEqual([reason])
+    },
+  )
 
   test('is not extended twice if the response to an extension is lost', async () => {
     let expires_at = new Date(Date.now() + 1_000).toISOString()

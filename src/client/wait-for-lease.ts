@@ -22,14 +22,41 @@ const STALL_CHECK_INTERVAL_MS = 10_000
 
 /**
  * Waits until the lease is bound, and returns it with its kubeconfig.
- * @throws KobeError with the code `timeout`, `ended`, `stalled` or `refused` (status 404 if the lease does not exist),
- * or the last error of a long outage.
+ * @throws KobeError with the code `timeout`, `ended`, `stalled` or `refused` (status 404 if the lease does not exist,
+ * and 403 if the caller may not have its kubeconfig), or the last error of a long outage.
  */
 export async function waitForLease(api: KobeApi, id: string, options: WaitOptions = {}): Promise<UsableLease> {
+  const isUsable = (lease: LeaseDetail): boolean => {
+    requireKubeconfigRight(lease)
+    return lease.kubeconfig !== undefined
+  }
+  return (await waitUntil(api, id, options, isUsable)) as UsableLease
+}
+
+/** Waits like `waitForLease`, but also accepts somebody else's lease, whose kubeconfig the caller does not get. */
+export const waitUntilBound = (api: KobeApi, id: string, options: WaitOptions): Promise<LeaseDetail> =>
+  waitUntil(api, id, options, (lease) => (lease.kubeconfig ?? lease.kubeconfig_withheld) !== undefined)
+
+/** Throws if the server shows the caller the state of a lease, but will never give it the kubeconfig. */
+export function requireKubeconfigRight({ id, kubeconfig_withheld: why }: LeaseDetail): void {
+  if (why === undefined) return
+  throw new KobeError('refused', `you may not use the cluster of ${id}`, {
+    why,
+    status: 403,
+    reason: 'leases_forbidden',
+  })
+}
+
+function waitUntil(
+  api: KobeApi,
+  id: string,
+  options: WaitOptions,
+  isEnough: (lease: LeaseDetail) => boolean,
+): Promise<LeaseDetail> {
   const { signal, timeoutMs, onWaiting } = options
   const failIfStalled = createStallCheck(api, options)
   let hasSeenFailure = false
-  const usable = await poll<LeaseDetail>(api, {
+  return poll<LeaseDetail>(api, {
     signal,
     timeoutMs,
     intervalMs: 1_000,
@@ -42,7 +69,7 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
       return api.call('getLease', { params: { id }, query: { wait: `${seconds}s` } }, limits)
     },
     async isDone(lease, leftMs) {
-      if (lease.phase === 'Bound' && lease.kubeconfig !== undefined) return true
+      if (isEnough(lease) && lease.phase === 'Bound') return true
       if (ENDED_PHASES.has(lease.phase)) throw ended(lease)
       hasSeenFailure ||= lease.reason === 'Backoff'
       await onWaiting?.(lease)
@@ -58,7 +85,6 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
       fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`,
     }),
   })
-  return usable as UsableLease
 }
 
 const FIX_THE_POOL = 'fix the pool, since waiting longer will not help; `kobe explain pool` shows the details'

@@ -138,7 +138,7 @@ export type UpgradeVerb = (typeof UPGRADE_VERBS)[number]
 export const QUARANTINE_VERBS = ['view', 'retry', 'release'] as const
 export type QuarantineVerb = (typeof QUARANTINE_VERBS)[number]
 
-const LEASE_VERBS = ['view', 'release', 'inspect'] as const
+const LEASE_VERBS = ['view', 'extend', 'release', 'inspect'] as const
 export type LeaseVerb = (typeof LEASE_VERBS)[number]
 
 /**
@@ -185,7 +185,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   ),
   leases: optional(
     list(
-      "Permissions on other requesters' leases in `pools`. `view`: list them, with their CI job but without credentials or other metadata. `release`: end them; needs `view` too. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none.",
+      "Permissions on other requesters' leases in `pools`. `view`: list them, and read their state, plan and explanation, with their CI job but without credentials or other metadata. `extend`: extend them, within this rule's `maxTtl` and `maxExtensions`. `release`: end them. `extend` and `release` also need `view`. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none.",
       choice(LEASE_VERBS, 'One verb.'),
     ),
   ),

@@ -7,6 +7,7 @@ import type { CallOptions, LeaseSummary } from '../../client/api.ts'
 import { ignoreError } from '../../client/errors.ts'
 import { poll } from '../../client/poll.ts'
 import { countDown } from '../../client/retry.ts'
+import { requireKubeconfigRight } from '../../client/wait-for-lease.ts'
 import type { CommandContext } from '../define-command.ts'
 import { choose } from '../terminal/choose.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
@@ -121,6 +122,7 @@ function matching(leases: readonly LeaseSummary[], target: string): readonly Lea
  */
 export async function boundLease(context: CommandContext, id: string, purpose: string) {
   const lease = await context.call('getLease', { params: { id } })
+  requireKubeconfigRight(lease)
   const { kubeconfig, cluster_name: member, phase, message } = lease
   if (kubeconfig === undefined || member === undefined) {
     const fix = phase === 'Pending' ? `run \`kobe wait ${id}\` first` : 'lease another cluster'

@@ -36,7 +36,7 @@ it('adds cluster permissions to an older policy, and keeps explicit ones', async
   expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([
     {
       ...rule,
-      leases: ['view', 'release'],
+      leases: ['view', 'extend', 'release'],
       quarantine: ['view', 'retry', 'release'],
       upgrades: ['pause', 'resume', 'restart', 'undo'],
       clusters: ALL,

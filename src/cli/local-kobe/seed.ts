@@ -57,7 +57,7 @@ export const ADMIN_RULE: AccessRule = {
   maxConcurrentLeases: 100,
   maxExtensions: 10,
   // The verb `inspect` is deliberately left out, because it gives access to the Secrets in other users' clusters.
-  leases: ['view', 'release'],
+  leases: ['view', 'extend', 'release'],
   quarantine: [...QUARANTINE_VERBS],
   upgrades: [...UPGRADE_VERBS],
   clusters: [{ names: ['*'], verbs: [...CLUSTER_VERBS] }],

@@ -506,6 +506,10 @@ export interface Operations {
        */
       kubeconfig?: string
       /**
+       * For somebody else's lease: why you do not get its kubeconfig, now or once it is Bound.
+       */
+      kubeconfig_withheld?: string
+      /**
        * While Bound: the spec hash of the template that the cluster was built from.
        */
       spec_hash?: string
@@ -1052,6 +1056,10 @@ export interface Operations {
        * While Pending: seconds until the pool's queueTimeout expires the request.
        */
       queue_timeout_seconds?: number
+      /**
+       * For somebody else's lease: why you do not get its kubeconfig, now or once it is Bound.
+       */
+      kubeconfig_withheld?: string
       /**
        * While Bound: the spec hash of the template that the cluster was built from.
        */

@@ -1,7 +1,7 @@
 /**
- * Works out what the current AccessPolicy grants an existing lease. The HTTP API checks this before it extends a lease,
- * and the lease controller before it binds one. The requester's credential is not available then, so the rule is found
- * from the lease's immutable `spec.requester`:
+ * Works out what the current AccessPolicy grants an existing lease. The lease controller checks this before it binds
+ * one. The requester's credential is not available then, so the rule is found from the lease's immutable
+ * `spec.requester`:
  * - If the policy exists, its first rule that matches the recorded claims applies. A lease without recorded claims,
  *   such as one created with kubectl, is matched by the value in `requester.type`.
  * - If the policy does not exist, a lease that was created through the HTTP API is refused.
@@ -44,9 +44,14 @@ export function leaseGrant(lease: ClusterLease, findPolicy: PolicyFinder, givesR
 
 const refuse = (message: string): LeaseGrant => ({ kind: 'refused', message })
 
+export const leasePolicyOf = (rule: AccessRule): LeasePolicy => ({
+  maxTtlMs: maxTtlMs(rule),
+  maxExtensions: rule.maxExtensions,
+})
+
 const grantOf = (rule: AccessRule): LeaseGrant => ({
   kind: 'granted',
-  policy: { maxTtlMs: maxTtlMs(rule), maxExtensions: rule.maxExtensions },
+  policy: leasePolicyOf(rule),
   maxConcurrentLeases: rule.maxConcurrentLeases,
 })
 

@@ -23,17 +23,17 @@ export const LEASE_ERRORS = {
     'Extension would exceed maximum TTL',
     "The new expiry would exceed the policy's `maxTtl`, counted from binding.",
   ),
-  extension_refused: define(
-    400,
-    'The lease cannot be extended',
-    'No rule of an AccessPolicy covers the lease any more, or its record is incomplete.',
-  ),
+  extension_refused: define(400, 'The lease cannot be extended', 'The record of the lease is incomplete.'),
   leases_forbidden: define(
     403,
     "Not allowed on other requesters' leases",
-    "The caller's AccessPolicy rule does not allow this action on other callers' leases. The rule must list the verb under `leases`.",
+    "The caller's AccessPolicy rule does not allow this action on other callers' leases. The rule must list the verb under `leases`, and some actions are for the holder alone.",
   ),
-  lease_not_found: define(404, 'Lease not found', 'The lease does not exist, or belongs to someone else.'),
+  lease_not_found: define(
+    404,
+    'Lease not found',
+    'The lease does not exist, or belongs to someone else and the caller may not see it.',
+  ),
   diagnostics_not_found: define(
     404,
     'No diagnostics available for this lease',

@@ -1,14 +1,20 @@
-/** Builds the response for a lease, which includes a kubeconfig once the lease is bound. */
+/** Builds the response for a lease, which includes a kubeconfig once the lease is bound, if the caller may have it. */
 import type { FastifyRequest } from 'fastify'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { hasRight, isOwn, leaseFacts } from '../../core/access/lease-rights.ts'
+import { ownerOf } from '../../core/access/owner.ts'
+import type { Principal } from '../../core/access/principal.ts'
+import { leaseAuditFields } from '../../core/lease/audit-fields.ts'
 import { unstartedAddon, whyOutdated } from '../../core/lease/current-template.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
+import { auditCall } from '../server/audit-call.ts'
 import { renderLeaseKubeconfig } from './lease-kubeconfig.ts'
 import type { LeaseDetail } from './lease-schema.ts'
 import type { LeaseServices } from './lease-services.ts'
 import { leaseDetail } from './lease-view.ts'
+import { rightError } from './require-right.ts'
 import { waitingView } from './waiting-view.ts'
 
 /** Returns the response for one lease. @throws KubeError if the lease's token cannot be created. */
@@ -16,9 +22,12 @@ export async function leaseAnswer(
   services: LeaseServices,
   lease: ClusterLease,
   request: FastifyRequest,
+  principal: Principal,
 ): Promise<LeaseDetail> {
-  const detail = leaseDetail(lease, waitingView(services, lease))
   const { deps, tokens, access } = services
+  const detail = shownTo(principal, lease, leaseDetail(lease, waitingView(services, lease)))
+  const withheld = rightError(principal, 'kubeconfig', leaseFacts(lease))
+  if (withheld !== undefined) return { ...detail, kubeconfig_withheld: withheld.details.detail ?? withheld.message }
   if (usableUntil(lease, deps.clock.now()) === undefined) return detail
   const bound = await access.resolve(lease)
   if (!bound.ok) return { ...detail, message: `binding unavailable: ${bound.code}` }
@@ -31,6 +40,33 @@ export async function leaseAnswer(
     token: await tokens.ensure(lease),
   })
   return { ...detail, ...templateView(services, lease, bound.instance), kubeconfig }
+}
+
+/** Returns a view of a lease without the fields that the caller may not read. */
+export function shownTo<View extends Pick<LeaseDetail, 'metadata' | 'teardown_receipt'>>(
+  principal: Principal,
+  lease: ClusterLease,
+  view: View,
+): View {
+  const shown = { ...view }
+  if (!hasRight(principal, 'metadata', lease)) delete shown.metadata
+  if (!hasRight(principal, 'receipt', lease)) delete shown.teardown_receipt
+  return shown
+}
+
+/** Writes an audit line if an answer gives the caller the kubeconfig of somebody else's lease. */
+export function auditInspection(
+  services: LeaseServices,
+  request: FastifyRequest,
+  lease: ClusterLease,
+  { kubeconfig }: LeaseDetail,
+): void {
+  if (kubeconfig === undefined || isOwn(lease, services.sessions.principalOf(request))) return
+  auditCall(services, request, 'lease.inspect', {
+    ...leaseAuditFields(lease),
+    requester: ownerOf(lease),
+    what: 'cluster',
+  })
 }
 
 function templateView(

@@ -165,6 +165,9 @@ export const LeaseDetail = object(
     kubeconfig: optional(
       text('While Bound: a complete kubeconfig. Holds a credential of this lease; it ends with the lease.'),
     ),
+    kubeconfig_withheld: optional(
+      text("For somebody else's lease: why you do not get its kubeconfig, now or once it is Bound."),
+    ),
     spec_hash: optional(text('While Bound: the spec hash of the template that the cluster was built from.')),
     pool_spec_hash: optional(text("While Bound: the spec hash of the pool's current template.")),
     outdated: optional(text("While Bound: why the cluster is not known to be of the pool's current template.")),

@@ -1,4 +1,3 @@
-import { rootPoolsIn } from '../../core/access/rule.ts'
 import { usablePools } from '../server/read-object.ts'
 import type { RouteDeps } from '../server/route-deps.ts'
 import { type Admission, createAdmission } from './admission/admission.ts'
@@ -39,15 +38,7 @@ export function createLeaseServices(route: RouteDeps): LeaseServices {
     tokens,
     access: createLeaseAccess({ ...deps, cache: caches.instances }),
     admission,
-    writes: createLeaseWrites({
-      client,
-      clock,
-      store,
-      namespace,
-      onStatusPruned: deps.onStatusPruned,
-      findPolicy,
-      givesRoot: rootPoolsIn(caches.pools, namespace),
-    }),
+    writes: createLeaseWrites({ client, clock, store, namespace, onStatusPruned: deps.onStatusPruned }),
     outlooks: createOutlooks(clock, (pool) => ({
       instances: waitTimes.members(pool),
       times: waitTimes.of(pool),

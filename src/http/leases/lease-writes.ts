@@ -10,8 +10,6 @@ import type { JobResult } from '../../api/v1alpha1/pool-revisions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { PolicyFinder } from '../../core/access/lease-grant.ts'
-import type { GivesRoot } from '../../core/access/rule.ts'
 import { usedStatus } from '../../core/lease/idle.ts'
 import { isOver, phaseOf } from '../../core/lease/lease-state.ts'
 import { endedStatus, type LeaseCause, releasedStatus } from '../../core/lease/lease-status.ts'
@@ -20,7 +18,7 @@ import type { Clock } from '../../kube/clock.ts'
 import { assertStatusStored, StatusPrunedError } from '../../kube/pruned-status.ts'
 import { ApiError } from '../errors.ts'
 import { updateWithRetry } from '../server/update-with-retry.ts'
-import { decideExtension, decideKeep } from './extension.ts'
+import { decideExtension, decideKeep, type Extension } from './extension.ts'
 import type { LeaseStore } from './lease-store.ts'
 
 export interface LeaseWrites {
@@ -34,8 +32,8 @@ export interface LeaseWrites {
     end?: { readonly revocation?: string; readonly job?: JobResult | undefined },
   ): Promise<void>
   /** Extends the lease, and returns it with its new expiry. */
-  extend(lease: ClusterLease, extensionMs: number): Promise<ClusterLease>
-  keep(lease: ClusterLease, keepMs: number, job?: JobResult): Promise<ClusterLease>
+  extend(lease: ClusterLease, extension: Extension): Promise<ClusterLease>
+  keep(lease: ClusterLease, extension: Extension, job?: JobResult): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
   /**
    * Records use at `at` (epoch milliseconds, default now). Returns false without writing if other activity was stored since
@@ -51,8 +49,6 @@ interface LeaseWritesDeps {
   readonly clock: Clock
   readonly store: LeaseStore
   readonly namespace: string
-  readonly givesRoot?: GivesRoot | undefined
-  readonly findPolicy: PolicyFinder
   readonly onStatusPruned?: ((error: StatusPrunedError) => void) | undefined
 }
 
@@ -60,7 +56,7 @@ interface LeaseWritesDeps {
 type Change = (lease: ClusterLease) => Partial<LeaseStatus> | undefined
 
 export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
-  const { clock, findPolicy, givesRoot } = deps
+  const { clock } = deps
   return {
     async release(lease, { revocation, job } = {}) {
       await change(deps, lease, (now) => {
@@ -70,15 +66,11 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
           : endedStatus(now, 'Released', { reason: Reason.Revoked, message: revocation }, clock.now())
       })
     },
-    extend: async (lease, extensionMs) =>
-      change(deps, await deps.store.recheck(lease), (now) => {
-        const decision = decideExtension({ lease: now, extensionMs, findPolicy, givesRoot, now: clock.now() })
-        if (decision instanceof ApiError) throw decision
-        return decision
-      }),
-    keep: async (lease, extensionMs, job) =>
+    extend: async (lease, extension) =>
+      change(deps, await deps.store.recheck(lease), (now) => decideExtension(now, extension, clock.now())),
+    keep: async (lease, extension, job) =>
       change(deps, await deps.store.recheck(lease), (now) =>
-        withJob(now, decideKeep({ lease: now, extensionMs, findPolicy, givesRoot, now: clock.now() }), job),
+        withJob(now, decideKeep(now, extension, clock.now()), job),
       ),
     heartbeat: (lease) =>
       change(deps, lease, (now) => {

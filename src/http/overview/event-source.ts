@@ -6,12 +6,12 @@
 import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { hasRight } from '../../core/access/lease-rights.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
 import { inPlainWords } from '../../core/pool/plain-words.ts'
 import { createInformer } from '../../kube/cache/informer.ts'
 import type { HttpDeps } from '../deps.ts'
-import { isOwn, oversees } from '../leases/own-lease.ts'
 import type { Entry, Source } from './feed.ts'
 import type { Item } from './overview-schema.ts'
 import { namedLease, sharedEntry, watchCaches } from './sources.ts'
@@ -96,7 +96,7 @@ function scopeOf({ caches, namespace }: HttpDeps, kind: string, name: string): S
     case 'ClusterLease': {
       const lease = caches.leases.get(namespace, name)
       if (lease === undefined) return { maySee: ({ rule }) => mayUsePool(rule, '*') && !!rule.leases?.includes('view') }
-      return { pool: lease.spec.poolRef, maySee: (principal) => isOwn(lease, principal) || oversees(principal, lease) }
+      return { pool: lease.spec.poolRef, maySee: (principal) => hasRight(principal, 'state', lease) }
     }
     case 'ManagedCluster':
       return ofCluster(name)

@@ -11,6 +11,7 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { once } from '../../base/once.ts'
+import { hasRight, isOwn, type LeaseRight } from '../../core/access/lease-rights.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
 import { maySeeAttention } from '../../core/attention/entry.ts'
@@ -29,7 +30,6 @@ import { verbsFor } from '../auth/cluster-access.ts'
 import { clusterView } from '../clusters/cluster-view.ts'
 import type { HttpDeps } from '../deps.ts'
 import { jobOf, waitingOf } from '../leases/lease-view.ts'
-import { isKeptFor, isOwn, oversees } from '../leases/own-lease.ts'
 import { operationView } from '../operations/operation-view.ts'
 import { poolNotes } from '../pools/pool-plan-view.ts'
 import { poolView } from '../pools/pool-view.ts'
@@ -201,13 +201,17 @@ function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: Cluste
   const pool = caches.pools.get(namespace, spec.poolRef)
   const canFork = pool !== undefined && supportsFork?.(pool) === true
   return personalEntry<'leases', 'own' | 'may'>(item, (principal) => {
-    const own = isOwn(lease, principal)
-    if (!own && !oversees(principal, lease)) return undefined
-    const { maxExtensions, maxConcurrentLeases, leases = [] } = principal.rule
-    const use = (own || isKeptFor(lease, principal)) && isActive(lease) && item.phase === 'Bound'
-    const extend = own && use && (status?.extensionsCount ?? 0) < maxExtensions
-    const fork = own && use && canFork && maxConcurrentLeases > 1 && mayUsePool(principal.rule, item.pool)
-    return { own, may: granted({ use, extend, fork, release: isActive(lease) && (own || leases.includes('release')) }) }
+    if (!hasRight(principal, 'list', lease)) return undefined
+    const { maxExtensions, maxConcurrentLeases } = principal.rule
+    const mayNow = (right: LeaseRight) => isActive(lease) && hasRight(principal, right, lease)
+    const isBound = item.phase === 'Bound'
+    const may = granted({
+      use: isBound && mayNow('kubeconfig'),
+      extend: isBound && mayNow('extend') && (status?.extensionsCount ?? 0) < maxExtensions,
+      fork: isBound && mayNow('fork') && canFork && maxConcurrentLeases > 1,
+      release: mayNow('release'),
+    })
+    return { own: isOwn(lease, principal), may }
   })
 }
 

@@ -9,7 +9,7 @@ export const POOL_ERRORS = {
   pool_forbidden: define(
     403,
     'Profile not allowed for your identity type',
-    "The caller's AccessPolicy rule does not list the pool. The response is the same whether or not the pool exists.",
+    "The caller's AccessPolicy rule does not list the pool, or the pool of the caller's lease. The response is the same whether or not the pool exists.",
   ),
   pool_not_found: define(404, 'Profile not found', 'There is no pool of this name.'),
   pool_exhausted: define(

@@ -7,6 +7,7 @@ import type { AccessPolicy } from '../../../src/api/v1alpha1/access-policy.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
+import { leasePolicyOf } from '../../../src/core/access/lease-grant.ts'
 import type { LeaseRequest } from '../../../src/core/lease/admission/request.ts'
 import { createAdmission } from '../../../src/http/leases/admission/admission.ts'
 import { createLeaseStore } from '../../../src/http/leases/lease-store.ts'
@@ -125,11 +126,10 @@ export type WriteVerb = Exclude<keyof LeaseWrites, 'recordCut'>
 export async function runWrite(start: World, lease: ClusterLease, verb: WriteVerb): Promise<World> {
   const session = openSession(start)
   const deps = depsOf(start, session, start.serial)
-  const writes = createLeaseWrites({
-    ...deps,
-    findPolicy: (name) => policiesOf(start).find(({ metadata }) => metadata.name === name),
-  })
-  const act = verb === 'extend' || verb === 'keep' ? writes[verb](lease, TTL_MS) : writes[verb](lease)
+  const writes = createLeaseWrites(deps)
+  const [rule] = policiesOf(start).find(({ metadata }) => metadata.name === lease.spec.requester.type)?.spec.rules ?? []
+  const extension = { ms: TTL_MS, policy: rule === undefined ? { maxExtensions: 0 } : leasePolicyOf(rule) }
+  const act = verb === 'extend' || verb === 'keep' ? writes[verb](lease, extension) : writes[verb](lease)
   await act.catch(() => undefined)
   return session.world()
 }

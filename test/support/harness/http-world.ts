@@ -1,6 +1,7 @@
 /** The HTTP app over in-memory objects, with real informers. The test stands in for the controllers. */
 
 import { randomBytes, randomUUID } from 'node:crypto'
+import { Readable } from 'node:stream'
 import type { FastifyInstance } from 'fastify'
 import { Registry } from 'prom-client'
 import { SECRETS } from '../../../src/api/builtin/core.ts'
@@ -235,7 +236,8 @@ export const QUIET_INSIGHT: ClusterInsight = {
 
 function checkAnswers(app: FastifyInstance, misfits: string[]): void {
   app.addHook('onSend', async (request, reply, payload) => {
-    if (request.routeOptions.schema?.hide) return payload
+    // A streamed body cannot be read here without taking it from the client.
+    if (request.routeOptions.schema?.hide || payload instanceof Readable) return payload
     const misfit = checkAnswer({
       method: request.method,
       url: request.raw.url ?? '',

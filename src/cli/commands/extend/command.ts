@@ -2,8 +2,11 @@ import { defineCommand, durationText } from '../../define-command.ts'
 import { findLease } from '../../leases/find-lease.ts'
 
 export const extendCommand = defineCommand({
-  details:
+  details: [
     'Your AccessPolicy limits the number of extensions (maxExtensions, default 2) and the total duration (maxTtl).',
+    '',
+    "With the verb `extend` under `leases` in your AccessPolicy, the ID may be that of someone else's lease.",
+  ].join('\n'),
   examples: [
     ['kobe extend', 'extend your only lease by 30 minutes'],
     ['kobe extend dev --ttl 1h', 'the lease named dev'],

@@ -1,5 +1,6 @@
 import type { LeaseSummary } from '../../../client/api.ts'
 import { releaseLease } from '../../../client/end-lease.ts'
+import { KobeError } from '../../../client/errors.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
 import { isActive } from '../../leases/find-lease.ts'
 import {
@@ -34,15 +35,36 @@ export const purgeCommand = defineCommand({
     // Pending forks are released first, because a lease cannot be released while a fork of it is pending.
     const isPendingFork = ({ from, phase }: LeaseSummary) => Number(from !== undefined && phase === 'Pending')
     const ordered = active.toSorted((left, right) => isPendingFork(right) - isPendingFork(left))
-    const released = orphansOnly ? [] : ordered.map(({ id }) => id)
-    for (const id of released) await releaseLease(api, id, context.signal)
+    const { released, refusal } = await releaseAll(context, orphansOnly ? [] : ordered)
     const orphans = await orphansAmong(api, recorded, leases)
     const cleanup = await cleanUp(context, [...filesOf(context, api, released), ...orphans])
     await show(context, released, cleanup)
     warnOfStaleKubeconfig(context, cleanup.removed)
+    if (refusal !== undefined) throw refusal
     return cleanup.failed.length === 0 ? EXIT.ok : EXIT.failure
   },
 })
+
+/**
+ * Releases the leases that the caller may release. A lease of the same identity in a pool that the caller's rule does
+ * not cover is refused, which must not keep the others from being released.
+ */
+async function releaseAll(context: CommandContext, leases: readonly LeaseSummary[]) {
+  const api = await context.api()
+  const released: string[] = []
+  let refusal: KobeError | undefined
+  for (const { id } of leases) {
+    try {
+      await releaseLease(api, id, context.signal)
+      released.push(id)
+    } catch (error) {
+      if (!(error instanceof KobeError) || error.reason !== 'pool_forbidden') throw error
+      context.output.note(`${id} was not released`)
+      refusal = error
+    }
+  }
+  return { released, refusal }
+}
 
 async function ask(context: CommandContext, active: readonly LeaseSummary[]): Promise<void> {
   const names = active.map(({ id, profile }) => `${id} (${profile})`).join(', ')

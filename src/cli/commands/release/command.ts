@@ -45,9 +45,7 @@ export const releaseCommand = defineCommand({
     )
     await output.result({ leaseId: id, status, removedKubeconfig: removed[0], updatedKubeconfig: updated[0] }, () => {
       output.line(
-        status === 'released'
-          ? `${id} released`
-          : `${id} was not released: it is already gone, or it is someone else's`,
+        status === 'released' ? `${id} released` : `${id} was not released: it was not found, or it is someone else's`,
       )
       for (const path of removed) output.hint(`removed ${path}`)
       for (const path of updated) output.hint(`removed its context from ${path}`)

@@ -1,4 +1,4 @@
-import { waitForLease } from '../../../client/wait-for-lease.ts'
+import { waitForLease, waitUntilBound } from '../../../client/wait-for-lease.ts'
 import type { OptionDefinition } from '../../define-command.ts'
 import {
   type CommandContext,
@@ -30,7 +30,7 @@ export const WAIT_OPTIONS: readonly OptionDefinition[] = [
 ]
 
 export const waitCommand = defineCommand({
-  details: `Lease states: bound (default), ended.\n${POOL_WAIT_DETAILS}`,
+  details: `Lease states: bound (default), ended. kobe exits with 4 if it finds no such lease, even with --for ended.\n${POOL_WAIT_DETAILS}`,
   examples: [
     ['kobe wait lease dev --kubeconfig ./kubeconfig', 'for a lease requested with --no-wait'],
     ['kobe wait pool ci-small --for ready=2 --timeout 5m', 'for two free clusters'],
@@ -91,11 +91,12 @@ async function waitLease(
     await showLease(context, await waitForEnd(context, api, { id, timeoutMs, orBound: states.includes('bound') }))
     return EXIT.ok
   }
-  const onWaiting = reportWaiting(context, timeoutMs)
-  const lease = await waitForLease(api, id, { signal: context.signal, timeoutMs, onWaiting })
+  const options = { signal: context.signal, timeoutMs, onWaiting: reportWaiting(context, timeoutMs) }
+  const path = stringOption(input, 'kubeconfig')
+  const usable = path === undefined ? undefined : await waitForLease(api, id, options)
+  const lease = usable ?? (await waitUntilBound(api, id, options))
   context.output.progressDone()
   warnIfOutdated(context, lease)
-  const path = stringOption(input, 'kubeconfig')
-  await showLease(context, lease, path === undefined ? undefined : await writeLeaseFile(context, lease, path))
+  await showLease(context, lease, usable && (await writeLeaseFile(context, usable, path)))
   return EXIT.ok
 }

@@ -30,8 +30,11 @@ test('a fork is a lease of the same pool, and its key stands for its source too'
   expect((await post({ pool: 'a', idempotencyKey: 'k' })).body.reason).toBe('idempotency_mismatch')
 })
 
-test("not even an administrator forks another's lease, or learns that it exists", async () => {
-  const foreign = await post({ from: id }, 'admin')
+test("not even an administrator forks another's lease, and a stranger does not learn that it exists", async () => {
+  expect((await post({ from: id }, 'admin')).status).toBe(403)
+  await world.policy('stranger', 'stranger')
+  await world.synced()
+  const foreign = await post({ from: id }, 'stranger')
   expect(foreign.status).toBe(404)
   for (const from of ['lease-0', '../x', '']) expect((await post({ from }, 'admin')).body).toEqual(foreign.body)
 })

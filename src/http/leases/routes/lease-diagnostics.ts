@@ -7,14 +7,15 @@ import { json } from 'node:stream/consumers'
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { formatTimestamp } from '../../../api/timestamp.ts'
+import { type LeaseFacts, refusalOf } from '../../../core/access/lease-rights.ts'
 import { BUNDLE_INDEX, ownerKey } from '../../../core/access/owner.ts'
-import type { StoredDiagnostics } from '../../deps.ts'
+import type { DiagnosticsReader, StoredDiagnostics } from '../../deps.ts'
 import { ApiError } from '../../errors.ts'
 import { auditCall } from '../../server/audit-call.ts'
 import { DiagnosticsView } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { diagnosticsUrl } from '../lease-view.ts'
-import { mayInspect, readableLease } from '../own-lease.ts'
+import { leaseFor, rightError } from '../require-right.ts'
 import { type LeaseParams, leaseRoute } from './lease.ts'
 
 type Params = Static<typeof LeaseParams>
@@ -74,9 +75,17 @@ async function stored(
   const { deps, sessions, store } = services
   const { id } = request.params
   const principal = sessions.principalOf(request)
-  const found = (await deps.diagnostics?.find(id, ownerKey(principal))) ?? (await ofAnother(services, request))
-  if (found !== undefined) return found
-  const { status } = await readableLease(store, principal, id)
+  const found = deps.diagnostics && (await findBundle(deps.diagnostics, id, ownerKey(principal)))
+  // A bundle that is hidden from the caller is treated as missing, so that the answer does not show that it exists.
+  if (found !== undefined && refusalOf(principal, 'diagnostics', found.lease)?.kind !== 'hidden') {
+    const error = rightError(principal, 'diagnostics', found.lease)
+    if (error !== undefined) throw error
+    const { owner, pool } = found.lease
+    if (owner !== ownerKey(principal))
+      auditCall(services, request, 'lease.inspect', { lease: id, pool, requester: owner, what: 'diagnostics' })
+    return found.bundle
+  }
+  const { status } = await leaseFor(store, principal, 'diagnostics', id)
   const ended = status?.endedAt !== undefined
   throw new ApiError(
     'diagnostics_not_found',
@@ -84,14 +93,21 @@ async function stored(
   )
 }
 
-async function ofAnother(services: LeaseServices, request: FastifyRequest<{ Params: Params }>) {
-  const { diagnostics } = services.deps
-  const { id } = request.params
-  const principal = services.sessions.principalOf(request)
-  const index = principal.rule.leases?.includes('inspect') ? await diagnostics?.find(id, BUNDLE_INDEX) : undefined
-  if (index === undefined) return undefined
-  const { owner, pool } = (await json(await index.open())) as { owner: string; pool: string }
-  const bundle = mayInspect(principal, pool) ? await diagnostics?.find(id, owner) : undefined
-  if (bundle) auditCall(services, request, 'lease.inspect', { lease: id, pool, requester: owner, what: 'diagnostics' })
-  return bundle
+/**
+ * Finds a lease's bundle with the facts that decide who may read it. They come from the bundle's entry in the index,
+ * because the lease may be deleted. A later lease of the same name replaces that entry, so the caller's own bundle is
+ * asked for its pool if the entry is not of the same capture.
+ */
+async function findBundle(
+  diagnostics: DiagnosticsReader,
+  id: string,
+  caller: string,
+): Promise<{ readonly bundle: StoredDiagnostics; readonly lease: LeaseFacts } | undefined> {
+  const own = await diagnostics.find(id, caller)
+  const entry = await diagnostics.find(id, BUNDLE_INDEX)
+  const record = own === undefined || own.capturedAt === entry?.capturedAt ? entry : own
+  if (record === undefined) return undefined
+  const { owner = caller, pool } = (await json(await record.open())) as { owner?: string; pool: string }
+  const bundle = own ?? (await diagnostics.find(id, owner))
+  return bundle && { bundle, lease: { owner, pool, isKept: false } }
 }

@@ -2,12 +2,13 @@
 
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { hasRight } from '../../../core/access/lease-rights.ts'
 import { isOver } from '../../../core/lease/lease-state.ts'
 import { eventText, type Follower, stillAllowed, streamEvents } from '../../server/event-stream.ts'
 import { EVENT_STREAM } from '../../server/schema.ts'
-import { leaseAnswer } from '../lease-answer.ts'
+import { auditInspection, leaseAnswer } from '../lease-answer.ts'
 import type { LeaseServices } from '../lease-services.ts'
-import { ownLease } from '../own-lease.ts'
+import { leaseFor } from '../require-right.ts'
 import { type LeaseParams, leaseRoute } from './lease.ts'
 
 const SCHEMA = leaseRoute('watchLease', {
@@ -24,7 +25,7 @@ export function leaseEventRoutes(app: FastifyInstance, services: LeaseServices):
     { schema: SCHEMA, onRequest: sessions.require },
     async (request, reply) => {
       const { id } = request.params
-      await ownLease(store, sessions.principalOf(request), id)
+      await leaseFor(store, sessions.principalOf(request), 'state', id)
       await streamEvents(services, request, reply, {
         onChange: (listener) => store.onChange(id, listener),
         events: (follower) => events(services, request, follower),
@@ -37,17 +38,18 @@ type LeaseRequest = FastifyRequest<{ Params: Static<typeof LeaseParams> }>
 
 async function* events(services: LeaseServices, request: LeaseRequest, follower: Follower): AsyncGenerator<string> {
   const { id } = request.params
-  const principal = services.sessions.principalOf(request)
   let last = ''
   do {
     const lease = services.store.peek(id)
     if (lease === undefined) return yield eventText('gone', {})
-    if ((await stillAllowed(services, request)) === undefined) return
-    const event = eventText(
-      'lease',
-      await leaseAnswer(services, await ownLease(services.store, principal, id), request),
-    )
-    if (event !== last) yield event
+    const principal = await stillAllowed(services, request)
+    if (principal === undefined || !hasRight(principal, 'state', lease)) return
+    const answer = await leaseAnswer(services, lease, request, principal)
+    const event = eventText('lease', answer)
+    if (event !== last) {
+      auditInspection(services, request, lease, answer)
+      yield event
+    }
     last = event
     if (isOver(lease)) return yield eventText('gone', {})
   } while (await follower.next())

@@ -3,10 +3,11 @@ import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { LeaseObserved } from '../../../core/lease/observed.ts'
 import { ApiError } from '../../errors.ts'
+import { shownTo } from '../lease-answer.ts'
 import { LeaseExplanation, LeasePlan } from '../lease-plan-schema.ts'
 import { leaseExplanation, leasePlan } from '../lease-plan-view.ts'
 import type { LeaseServices } from '../lease-services.ts'
-import { ownLease } from '../own-lease.ts'
+import { leaseFor } from '../require-right.ts'
 import { waitingView } from '../waiting-view.ts'
 import { type LeaseParams, leaseRoute } from './lease.ts'
 
@@ -33,12 +34,13 @@ export function leasePlanRoutes(app: FastifyInstance, services: LeaseServices): 
   )
   app.get<{ Params: Params }>('/v1/leases/:id/explain', { ...options, schema: EXPLAIN_SCHEMA }, async (request) => {
     const observed = await observe(services, request)
-    return leaseExplanation(observed, waitingView(services, observed.lease), clock.now())
+    const explanation = leaseExplanation(observed, waitingView(services, observed.lease), clock.now())
+    return shownTo(services.sessions.principalOf(request), observed.lease, explanation)
   })
 }
 
 /**
- * Returns what a reconcile would observe for one of the caller's own leases. If a new lease is not cached yet, the
+ * Returns what a reconcile would observe for a lease that the caller may see. If a new lease is not cached yet, the
  * caller is asked to retry.
  */
 async function observe(
@@ -46,7 +48,7 @@ async function observe(
   request: FastifyRequest<{ Params: Params }>,
 ): Promise<LeaseObserved> {
   const { id } = request.params
-  const { uid } = (await ownLease(store, sessions.principalOf(request), id)).metadata
+  const { uid } = (await leaseFor(store, sessions.principalOf(request), 'state', id)).metadata
   const observed = await deps.observeLease(id)
   if (observed !== undefined && observed.lease.metadata.uid === uid) return observed
   const detail = `Lease ${id} was just requested and is not processed yet`

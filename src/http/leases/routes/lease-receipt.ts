@@ -18,7 +18,7 @@ import { auditCall } from '../../server/audit-call.ts'
 import { longPoll, waitMs } from '../../server/wait.ts'
 import { ReceiptView } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
-import { ownLease, ownLeaseNow } from '../own-lease.ts'
+import { leaseFor, requireRight } from '../require-right.ts'
 import { leaseRoute } from './lease.ts'
 
 const GET_SCHEMA = leaseRoute('getReceipt', {
@@ -45,11 +45,11 @@ export function leaseReceiptRoutes(app: FastifyInstance, services: LeaseServices
     async (request, reply) => {
       const { id } = request.params
       const ms = waitMs(request.query.wait, limits.longestWaitMs)
-      const view = receiptView(services, await ownLease(store, sessions.principalOf(request), id))
+      const view = receiptView(services, await leaseFor(store, sessions.principalOf(request), 'receipt', id))
       if (ms === 0 || view.receipt !== undefined) return view
       const done = ({ status }: ClusterLease) => status?.teardownReceipt !== undefined
       await longPoll(services, reply, { store, name: id, ms, done })
-      return receiptView(services, ownLeaseNow(store, sessions.principalOf(request), id))
+      return receiptView(services, requireRight(sessions.principalOf(request), 'receipt', store.peek(id)))
     },
   )
   app.post<{ Params: { id: string } }>(
@@ -58,7 +58,7 @@ export function leaseReceiptRoutes(app: FastifyInstance, services: LeaseServices
     async (request, reply) => {
       // The lease is read from the API server, because the caller may have got the receipt from a replica whose cache
       // is ahead of this one's.
-      const lease = await ownLease({ ...store, find: store.read }, sessions.principalOf(request), request.params.id)
+      const lease = await leaseFor({ find: store.read }, sessions.principalOf(request), 'receipt', request.params.id)
       const { receipt, state, message, acknowledged } = receiptView(services, lease)
       if (!isFinal(receipt)) throw new ApiError('receipt_not_final', { detail: message })
       if (!acknowledged) {

@@ -8,6 +8,8 @@ import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { JobResult } from '../../../api/v1alpha1/pool-revisions.ts'
 import { JOB_RESULTS } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { leasePolicyOf } from '../../../core/access/lease-grant.ts'
+import { isOwn } from '../../../core/access/lease-rights.ts'
 import { ownerOf } from '../../../core/access/owner.ts'
 import { leaseNameOf } from '../../../core/lease/admission/decide.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
@@ -18,12 +20,12 @@ import { auditCall } from '../../server/audit-call.ts'
 import { routeSchemas } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { longPoll, waitMs } from '../../server/wait.ts'
-import { leaseAnswer } from '../lease-answer.ts'
+import { auditInspection, leaseAnswer } from '../lease-answer.ts'
 import { durationField, keyHash } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { waitingOf } from '../lease-view.ts'
-import { isOwn, ownLease, ownLeaseNow, readableLease, releasableLease } from '../own-lease.ts'
+import { leaseFor, requireRight } from '../require-right.ts'
 
 export const LeaseParams = Type.Object({ id: text('Id of the lease.') })
 type Params = Static<typeof LeaseParams>
@@ -51,21 +53,21 @@ type ReleaseRoute = { Params: Params; Querystring: Static<typeof ReleaseQuery> }
 export const leaseRoute = routeSchemas({
   tags: ['leases'],
   params: LeaseParams,
-  errors: ['lease_not_found', 'kubernetes_unavailable'],
+  errors: ['lease_not_found', 'pool_forbidden', 'leases_forbidden', 'kubernetes_unavailable'],
 })
 
 const GET_SCHEMA = leaseRoute('getLease', {
   summary: 'Get a lease',
   description:
-    'With `wait`, the server delays its response until the lease is no longer Pending. The response sets `Retry-After` for a Pending lease, and includes the kubeconfig for a Bound lease. If your AccessPolicy rule lists `inspect` under `leases`, you can also get a lease that another caller has kept for inspection.',
+    "With `wait`, the server delays its response until the lease is no longer Pending. The response sets `Retry-After` for a Pending lease, and includes the kubeconfig for a Bound lease. If your AccessPolicy rule lists `view` under `leases`, you can also get the state of somebody else's lease. With `inspect`, you get the kubeconfig of a lease that its holder has kept for inspection.",
   querystring: WaitQuery,
   response: { 200: LeaseDetail },
-  errors: ['invalid_wait', 'invalid_request', 'leases_forbidden'],
+  errors: ['invalid_wait', 'invalid_request'],
 })
 const EXTEND_SCHEMA = leaseRoute('extendLease', {
   summary: 'Extend a lease',
   description:
-    'Postpones the expiry of the lease. Your AccessPolicy limits the number of extensions (`maxExtensions`) and the total duration (`maxTtl`), which counts from `boundAt`.',
+    "Postpones the expiry of the lease. Your AccessPolicy rule limits the number of extensions (`maxExtensions`) and the total duration (`maxTtl`), which counts from `boundAt`. If the rule lists `view` and `extend` under `leases`, you can extend anybody's lease in the pools that you may use.",
   querystring: FieldValidation,
   body: ExtendLeaseBody,
   response: { 200: LeaseExtended },
@@ -78,6 +80,7 @@ const EXTEND_SCHEMA = leaseRoute('extendLease', {
     'conflict_retryable',
   ],
 })
+type ExtendRoute = { Params: Params; Body: ExtendLeaseBody }
 const KeepBody = Type.Object({ ttl: text('How long to keep the cluster from now, such as `30m`.') })
 type KeepRoute = { Params: Params; Body: Static<typeof KeepBody>; Querystring: { job?: JobResult } }
 const KEEP_SCHEMA = leaseRoute('keepLease', {
@@ -95,7 +98,7 @@ const RELEASE_SCHEMA = leaseRoute('releaseLease', {
     "Ends a Bound lease, or cancels a Pending one. Releasing an ended lease is not an error. If your AccessPolicy rule lists `view` and `release` under `leases`, you can end anybody's lease in the pools that you may use.",
   querystring: ReleaseQuery,
   response: { 204: { type: 'null', description: 'Released.' } },
-  errors: ['leases_forbidden', 'fork_pending', 'conflict_retryable', 'invalid_request'],
+  errors: ['fork_pending', 'conflict_retryable', 'invalid_request'],
 })
 const KeyParams = Type.Object({ key: text('The idempotency key of your request.') })
 const RELEASE_BY_KEY_SCHEMA = leaseRoute('releaseLeaseByKey', {
@@ -115,27 +118,14 @@ const HEARTBEAT_SCHEMA = leaseRoute('heartbeatLease', {
 export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void {
   const { sessions, store, writes } = services
   const options = { onRequest: sessions.require }
-  const own = (request: FastifyRequest<{ Params: Params }>) =>
-    ownLease(store, sessions.principalOf(request), request.params.id)
 
   app.get<{ Params: Params; Querystring: Static<typeof WaitQuery> }>(
     '/v1/leases/:id',
     { ...options, schema: GET_SCHEMA },
     (request, reply) => getLease(services, request, reply),
   )
-  app.patch<{ Params: Params; Body: ExtendLeaseBody }>(
-    '/v1/leases/:id',
-    { ...options, schema: EXTEND_SCHEMA },
-    async (request) => {
-      const extended = await writes.extend(
-        await own(request),
-        durationField(request.body.extend_ttl, 'extend_ttl') ?? 0,
-      )
-      services.metrics.claims.inc({ profile: extended.spec.poolRef, event: 'extended' })
-      const expiresAt = extended.status?.expiresAt
-      auditCall(services, request, 'lease.extend', { ...leaseAuditFields(extended), expiresAt })
-      return { expires_at: expiresAt, warning: deletionWarning(services, extended) }
-    },
+  app.patch<ExtendRoute>('/v1/leases/:id', { ...options, schema: EXTEND_SCHEMA }, (request) =>
+    extend(services, request),
   )
   app.post<KeepRoute>('/v1/leases/:id/keep', { ...options, schema: KEEP_SCHEMA }, (request) => keep(services, request))
   app.delete<ReleaseRoute>('/v1/leases/:id', { ...options, schema: RELEASE_SCHEMA }, async (request, reply) => {
@@ -148,7 +138,7 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
     async (request, reply) => {
       const principal = sessions.principalOf(request)
       const id = leaseNameOf(keyHash(principal, request.params.key))
-      await releaseOwn(services, request, await ownLease(store, principal, id))
+      await releaseOwn(services, request, await leaseFor(store, principal, 'release', id))
       return reply.status(204).send()
     },
   )
@@ -156,7 +146,8 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
     '/v1/leases/:id/heartbeat',
     { ...options, schema: HEARTBEAT_SCHEMA },
     async (request): Promise<Partial<Static<typeof HeartbeatTaken>>> => {
-      const lease = await writes.heartbeat(await own(request))
+      const principal = sessions.principalOf(request)
+      const lease = await writes.heartbeat(await leaseFor(store, principal, 'heartbeat', request.params.id))
       const { metadata, status } = lease
       const { ready, reason, message } = waitingOf(lease)
       return omitUndefined({
@@ -179,9 +170,23 @@ function deletionWarning({ deps }: LeaseServices, { spec }: ClusterLease): strin
     : undefined
 }
 
+async function extend(services: LeaseServices, request: FastifyRequest<ExtendRoute>) {
+  const principal = services.sessions.principalOf(request)
+  const lease = await leaseFor(services.store, principal, 'extend', request.params.id)
+  const ms = durationField(request.body.extend_ttl, 'extend_ttl') ?? 0
+  const extended = await services.writes.extend(lease, { ms, policy: leasePolicyOf(principal.rule) })
+  services.metrics.claims.inc({ profile: extended.spec.poolRef, event: 'extended' })
+  const expiresAt = extended.status?.expiresAt
+  const requester = isOwn(lease, principal) ? undefined : ownerOf(lease)
+  auditCall(services, request, 'lease.extend', { ...leaseAuditFields(extended), expiresAt, requester })
+  return { expires_at: expiresAt, warning: deletionWarning(services, extended) }
+}
+
 async function keep(services: LeaseServices, request: FastifyRequest<KeepRoute>) {
-  const lease = await ownLease(services.store, services.sessions.principalOf(request), request.params.id)
-  const kept = await services.writes.keep(lease, durationField(request.body.ttl, 'ttl') ?? 0, request.query.job)
+  const principal = services.sessions.principalOf(request)
+  const lease = await leaseFor(services.store, principal, 'keep', request.params.id)
+  const ms = durationField(request.body.ttl, 'ttl') ?? 0
+  const kept = await services.writes.keep(lease, { ms, policy: leasePolicyOf(principal.rule) }, request.query.job)
   const expiresAt = kept.status?.expiresAt
   auditCall(services, request, 'lease.keep', { ...leaseAuditFields(kept), expiresAt })
   return { expires_at: expiresAt }
@@ -194,22 +199,16 @@ async function getLease(
 ) {
   const { sessions, store, limits } = services
   const { id } = request.params
-  const principal = sessions.principalOf(request)
   const ms = waitMs(request.query.wait, limits.longestWaitMs)
-  let current = await readableLease(store, principal, id)
+  let current = await leaseFor(store, sessions.principalOf(request), 'state', id)
   if (ms > 0 && phaseOf(current) === 'Pending') {
     await longPoll(services, reply, { store, name: id, ms, done: (lease) => phaseOf(lease) !== 'Pending' })
-    current = ownLeaseNow(store, sessions.principalOf(request), id)
+    current = requireRight(sessions.principalOf(request), 'state', store.peek(id))
   }
-  const answer = await leaseAnswer(services, current, request)
+  const answer = await leaseAnswer(services, current, request, sessions.principalOf(request))
   if (answer.phase === 'Pending') reply.header('retry-after', String(retryAfterSeconds(answer.estimate_seconds)))
-  if (isOwn(current, principal)) return answer
-  auditCall(services, request, 'lease.inspect', {
-    ...leaseAuditFields(current),
-    requester: ownerOf(current),
-    what: 'cluster',
-  })
-  return { ...answer, metadata: undefined }
+  auditInspection(services, request, current, answer)
+  return answer
 }
 
 async function refuseWhileForking({ store }: LeaseServices, source: ClusterLease): Promise<void> {
@@ -235,7 +234,7 @@ async function releaseOwn(
 async function releaseLease(services: LeaseServices, request: FastifyRequest<ReleaseRoute>): Promise<void> {
   const { sessions, store, writes } = services
   const principal = sessions.principalOf(request)
-  const lease = await releasableLease(store, principal, request.params.id)
+  const lease = await leaseFor(store, principal, 'release', request.params.id)
   if (isOwn(lease, principal)) return await releaseOwn(services, request, lease, request.query.job)
   const { reason } = request.query
   const by = `ended by administrator ${principal.identity} (policy ${principal.policyName})`

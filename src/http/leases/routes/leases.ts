@@ -5,6 +5,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { choice, object, optional, text } from '../../../api/field.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { hasRight } from '../../../core/access/lease-rights.ts'
 import { ownerKey, splitType } from '../../../core/access/owner.ts'
 import { isClamped } from '../../../core/lease/admission/new-lease.ts'
 import type { LeaseRequest } from '../../../core/lease/admission/request.ts'
@@ -17,11 +18,12 @@ import { routeSchemas } from '../../server/openapi.ts'
 import { findPool } from '../../server/read-object.ts'
 import { array, IdempotencyHeaders } from '../../server/schema.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
+import { shownTo } from '../lease-answer.ts'
 import { parseLeaseRequest } from '../lease-request.ts'
 import { CreateLeaseBody, LeaseCreated, LeaseSummary } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { leaseSummary } from '../lease-view.ts'
-import { allVisibleLeases, isOwn, sourceLease } from '../own-lease.ts'
+import { leaseFor, requireView } from '../require-right.ts'
 import { waitingView } from '../waiting-view.ts'
 
 const ListQuery = Type.Object({
@@ -60,6 +62,7 @@ const CREATE_SCHEMA = collectionRoute('createLease', {
     'ttl_too_short',
     'invalid_idempotency_key',
     'pool_forbidden',
+    'leases_forbidden',
     'pool_not_found',
     'alias_in_use',
     'idempotency_mismatch',
@@ -97,7 +100,8 @@ async function readRequest(
 ): Promise<LeaseRequest> {
   const principal = sessions.principalOf(request)
   const from = request.body.from ?? undefined
-  const source = from === undefined ? undefined : await sourceLease(store, principal, from)
+  // The source is read from the API server, because another replica may just have reported it as Bound.
+  const source = from === undefined ? undefined : await leaseFor({ find: store.read }, principal, 'fork', from)
   return parseLeaseRequest(principal, request.body, request.headers['idempotency-key'], source)
 }
 
@@ -142,13 +146,13 @@ export function leasesRoutes(app: FastifyInstance, services: LeaseServices): voi
       const principal = services.sessions.principalOf(request)
       const { alias, all } = request.query
       const { store } = services
-      return (all === 'true' ? allVisibleLeases(store, principal) : store.ofRequester(ownerKey(principal)))
+      if (all === 'true') requireView(principal)
+      return (all === 'true' ? store.list() : store.ofRequester(ownerKey(principal)))
+        .filter((lease) => hasRight(principal, 'list', lease))
         .filter((lease) => alias === undefined || lease.spec.alias === alias)
         .sort(byAge)
         .map((lease) => ({
-          ...leaseSummary(lease, waitingView(services, lease)),
-          // Only a lease's owner sees its metadata, which is free text and may contain secrets.
-          metadata: isOwn(lease, principal) ? lease.spec.metadata : undefined,
+          ...shownTo(principal, lease, leaseSummary(lease, waitingView(services, lease))),
           requester: lease.spec.requester.identity,
           policy: splitType(lease.spec.requester.type).policyName,
         }))

@@ -56,13 +56,6 @@ test('the URL is shown to the holder and with `view`, but not to other users of 
   expect(body).toEqual([expect.not.objectContaining({ url })])
 })
 
-test.each(['', '/events', '/explain', '/receipt', '/diagnostics'])(
-  "an administrator cannot read another's lease at %j",
-  async (path) => {
-    expect((await as('admin', 'GET', `/v1/leases/${id}${path}`)).status).toBe(404)
-  },
-)
-
 test.each(['user', 'blind', 'elsewhere'])('%s cannot tell whether the lease exists', async (token) => {
   const foreign = await as(token, 'DELETE', `/v1/leases/${id}`)
   expect([foreign.status, foreign.body]).toEqual([404, (await as(token, 'DELETE', '/v1/leases/lease-0')).body])
@@ -122,11 +115,9 @@ test('`inspect` opens a cluster of its pools only after its holder has kept it, 
   expect(body).toMatchObject({ ...kept.body, kubeconfig: expect.any(String) })
   expect(body.metadata).toBeUndefined()
   for (const token of ['stranger', 'user']) expect((await as(token, 'GET', url)).status).toBe(404)
-  expect(await as('admin', 'GET', url)).toMatchObject({
-    status: 403,
-    body: { detail: expect.stringContaining('`inspect`') },
-  })
-  expect((await as('colleague', 'DELETE', url)).status).toBe(404)
+  const viewed = (await as('admin', 'GET', url)).body
+  expect([viewed.kubeconfig, viewed.kubeconfig_withheld]).toEqual([undefined, expect.stringContaining('`inspect`')])
+  expect((await as('colleague', 'DELETE', url)).status).toBe(403)
 })
 
 test.each([

@@ -6,7 +6,7 @@ import { text } from '../../../api/field.ts'
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
-import { ownerKey } from '../../../core/access/owner.ts'
+import { hasRight } from '../../../core/access/lease-rights.ts'
 import type { Principal } from '../../../core/access/principal.ts'
 import { mayUsePool } from '../../../core/access/rule.ts'
 import { poolNotFound } from '../../../core/lease/admission/preflight.ts'
@@ -157,7 +157,7 @@ export async function usablePool(
 function leaseInPool(services: LeaseServices, lease: ClusterLease, principal: Principal): LeaseSummary {
   const { diagnostics_url: _, ...summary } = leaseSummary(lease, waitingView(services, lease))
   const { identity } = lease.spec.requester
-  if (ownerKey(lease.spec.requester) === ownerKey(principal)) return { ...summary, requester: identity }
+  if (hasRight(principal, 'metadata', lease)) return { ...summary, requester: identity }
   const { alias: _alias, metadata: _metadata, message: _message, url: _url, ...foreign } = summary
   return foreign
 }

@@ -9,6 +9,7 @@ import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { hasRight } from '../../../core/access/lease-rights.ts'
 import { poolNotFound } from '../../../core/lease/admission/preflight.ts'
 import type { PoolObserved } from '../../../core/pool/observed.ts'
 import type { Accepted, PoolCommand } from '../../../core/pool/revisions/commands.ts'
@@ -16,7 +17,6 @@ import { planCommand, withHistory } from '../../../core/pool/revisions/commands.
 import { patchStatus } from '../../../kube/write-status.ts'
 import type { HttpDeps } from '../../deps.ts'
 import { ApiError, toApiError } from '../../errors.ts'
-import { isOwn } from '../../leases/own-lease.ts'
 import { auditCall } from '../../server/audit-call.ts'
 import { readObject } from '../../server/read-object.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
@@ -65,8 +65,7 @@ export function upgradeRoutes(app: FastifyInstance, services: RouteDeps): void {
   app.get<Route>('/v1/pools/:name/status', { onRequest, schema: STATUS_SCHEMA }, async (request) => {
     const principal = sessions.principalOf(request)
     const pool = await readPool(deps, (await usablePool(services, request)).metadata.name)
-    const mayName = (lease: ClusterLease): boolean =>
-      isOwn(lease, principal) || principal.rule.leases?.includes('view') === true
+    const mayName = (lease: ClusterLease): boolean => hasRight(principal, 'list', lease)
     return upgradeView(await observeLive(deps, pool), mayName, deps.clock.now())
   })
 
