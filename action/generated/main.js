@@ -1211,9 +1211,13 @@ var LeaseKeeper = class {
 	}
 	async #extend(ttl) {
 		try {
+			const body = {
+				extend_ttl: ttl,
+				idempotencyKey: `keep-alive ${this.expiresAt}`
+			};
 			const input = {
 				params: { id: this.#lease.id },
-				body: { extend_ttl: ttl }
+				body
 			};
 			const limits = {
 				signal: this.#stopped.signal,
@@ -2588,6 +2592,7 @@ const IDEMPOTENT = [
 ];
 const TAKE_A_KEY = [
 	"createLease",
+	"extendLease",
 	"createOperation",
 	"rotateCluster"
 ];

@@ -372,6 +372,15 @@ spec:
                   maximum: 2147483647
                   type: integer
                   default: 0
+                extensionKeys:
+                  description: Marks of the latest extensions that had an idempotency key, so that a repeated request adds no more time.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 16
+                  type: array
+                  items:
+                    description: A hash of the key, and the added milliseconds.
+                    maxLength: 64
+                    type: string
                 maxExtensions:
                   description: How many times the lease may be extended.
                   format: int32

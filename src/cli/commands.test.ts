@@ -233,7 +233,7 @@ describe('lease', () => {
     answers['GET /v1/leases'] = json(200, [{ ...BOUND, kubeconfig: undefined }])
     answers[`PATCH /v1/leases/${ID}`] = json(200, { expires_at: '2030-01-01T00:00:00Z' })
     expect((await kobe('lease', 'ci', '--name', 'dev', '--ensure', '--ttl', '1h')).code).toBe(0)
-    expect(bodyOf(`PATCH /v1/leases/${ID}`)).toEqual({ extend_ttl: '1h' })
+    expect(bodyOf(`PATCH /v1/leases/${ID}`)).toMatchObject({ extend_ttl: '1h' })
     expect(sent('POST /v1/leases')).toHaveLength(0)
   })
 

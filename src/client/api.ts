@@ -172,7 +172,7 @@ const IDEMPOTENT: readonly OperationId[] = [
   'releaseLeaseByKey',
   'cancelOperation',
 ]
-const TAKE_A_KEY: readonly OperationId[] = ['createLease', 'createOperation', 'rotateCluster']
+const TAKE_A_KEY: readonly OperationId[] = ['createLease', 'extendLease', 'createOperation', 'rotateCluster']
 
 function isIdempotent(id: OperationId, { method, body }: ApiRequest): boolean {
   const hasKey = TAKE_A_KEY.includes(id) && isRecord(body) && Boolean(body['idempotencyKey'])

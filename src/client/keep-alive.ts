@@ -151,8 +151,7 @@ class LeaseKeeper {
 
   /**
    * Sends a heartbeat, and extends the lease if it is about to expire.
-   * IMPORTANT: the heartbeat must come first. It returns the current expiry, so an extension whose response was lost is
-   * not made twice.
+   * The heartbeat comes first, because it returns the current expiry, which somebody else may have moved.
    */
   async #renew(): Promise<void> {
     const params = { id: this.#lease.id }
@@ -165,7 +164,10 @@ class LeaseKeeper {
 
   async #extend(ttl: string): Promise<void> {
     try {
-      const input = { params: { id: this.#lease.id }, body: { extend_ttl: ttl } }
+      // The key is the same for each attempt to move this expiry. A heartbeat can report the old expiry if it reaches a
+      // replica that lags, or overtakes the extension.
+      const body = { extend_ttl: ttl, idempotencyKey: `keep-alive ${this.expiresAt}` }
+      const input = { params: { id: this.#lease.id }, body }
       const limits = { signal: this.#stopped.signal, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
       this.expiresAt = (await this.#api.call('extendLease', input, limits)).expires_at
       this.#options.onExtended?.(this.expiresAt)

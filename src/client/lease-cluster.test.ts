@@ -157,7 +157,9 @@ describe('a leased cluster', () => {
       await clock.advance(1_000)
       expect(sent(`POST /v1/leases/${ID}/heartbeat`)).toHaveLength(2)
       await cluster.release()
-      expect(sent(`PATCH /v1/leases/${ID}`).map(({ body }) => JSON.parse(body))).toEqual([{ extend_ttl: '5s' }])
+      expect(sent(`PATCH /v1/leases/${ID}`).map(({ body }) => JSON.parse(body))).toEqual([
+        { extend_ttl: '5s', idempotencyKey: `keep-alive ${soon}` },
+      ])
       expect(troubles.map(({ reason }) => reason)).toEqual([reason])
     },
   )

@@ -128,6 +128,9 @@ const LeaseSpecSchema = withRules(
   ],
 )
 
+/** How many of a lease's latest extensions Kobe recognizes when they are repeated. */
+export const MAX_EXTENSION_KEYS = 16
+
 const LeaseStatusSchema = object('Observed state of the lease.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: defaulted(choice(LEASE_PHASES, 'Lifecycle phase of the lease.'), 'Pending'),
@@ -150,6 +153,13 @@ const LeaseStatusSchema = object('Observed state of the lease.', {
   endedAt: optional(timestamp('When the lease was released or expired.')),
   queuePosition: defaulted(count('Place in the queue, 1 being next; 0 when not queued.'), 0),
   extensionsCount: defaulted(count('How many times the lease was extended.'), 0),
+  extensionKeys: optional(
+    list(
+      'Marks of the latest extensions that had an idempotency key, so that a repeated request adds no more time.',
+      text('A hash of the key, and the added milliseconds.', { maxLength: 64 }),
+      { maxItems: MAX_EXTENSION_KEYS },
+    ),
+  ),
   maxExtensions: defaulted(count('How many times the lease may be extended.'), 0),
   diagnosticsUrl: optional(text('HTTP API path for downloading the diagnostics.')),
   message: optional(text('Human-readable status.')),

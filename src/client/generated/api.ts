@@ -601,6 +601,7 @@ export interface Operations {
        * Time to add, such as `30m`.
        */
       extend_ttl: string
+      idempotencyKey?: string | null
     }
     /**
      * The extended lease.

@@ -54,7 +54,12 @@ export const CreateLeaseBody = object(
 )
 export type CreateLeaseBody = Static<typeof CreateLeaseBody>
 
-export const ExtendLeaseBody = object('An extension.', { extend_ttl: text('Time to add, such as `30m`.') })
+export const ExtendLeaseBody = object('An extension.', {
+  extend_ttl: text('Time to add, such as `30m`.'),
+  idempotencyKey: nullable(
+    text('Repeating a request with the same key adds no more time. Also accepted as the `Idempotency-Key` header.'),
+  ),
+})
 export type ExtendLeaseBody = Static<typeof ExtendLeaseBody>
 
 export const JobView = object(

@@ -31,8 +31,11 @@ export interface LeaseWrites {
     lease: ClusterLease,
     end?: { readonly revocation?: string; readonly job?: JobResult | undefined },
   ): Promise<void>
-  /** Extends the lease, and returns it with its new expiry. */
-  extend(lease: ClusterLease, extension: Extension): Promise<ClusterLease>
+  /** Extends the lease, and returns it with its new expiry. `isRepeat` is true if an earlier request had made this extension. */
+  extend(
+    lease: ClusterLease,
+    extension: Extension,
+  ): Promise<{ readonly lease: ClusterLease; readonly isRepeat: boolean }>
   keep(lease: ClusterLease, extension: Extension, job?: JobResult): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
   /**
@@ -66,8 +69,15 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
           : endedStatus(now, 'Released', { reason: Reason.Revoked, message: revocation }, clock.now())
       })
     },
-    extend: async (lease, extension) =>
-      change(deps, await deps.store.recheck(lease), (now) => decideExtension(now, extension, clock.now())),
+    async extend(lease, extension) {
+      let isRepeat = false
+      const extended = await change(deps, await deps.store.recheck(lease), (now) => {
+        const status = decideExtension(now, extension, clock.now())
+        isRepeat = status === undefined
+        return status
+      })
+      return { lease: extended, isRepeat }
+    },
     keep: async (lease, extension, job) =>
       change(deps, await deps.store.recheck(lease), (now) =>
         withJob(now, decideKeep(now, extension, clock.now()), job),
@@ -140,7 +150,8 @@ async function writeStatus(
   const written = await client.patch(CLUSTER_LEASES, { name, namespace }, patch, { subresource: 'status' })
   store.wrote(written)
   try {
-    assertStatusStored(CLUSTER_LEASES, { ...lease.status, ...status }, written)
+    // An outdated CRD drops `extensionKeys` but stores the new expiry. An error would make the client extend again.
+    assertStatusStored(CLUSTER_LEASES, { ...lease.status, ...status, extensionKeys: undefined }, written)
     return written
   } catch (error) {
     if (!(error instanceof StatusPrunedError)) throw error

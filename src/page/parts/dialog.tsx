@@ -1,12 +1,12 @@
 /** Dialogs that ask for confirmation before an action. If the server refuses, the dialog shows why and keeps the user's input. */
 
 import { signal } from '@preact/signals'
-import { type ComponentChildren, Fragment } from 'preact'
+import { type ComponentChildren, Fragment, type RefObject } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
 import { Notice } from './layout.tsx'
 import { Prose } from './prose.tsx'
-import { announce } from './toast.tsx'
+import { announce, announceFailure } from './toast.tsx'
 
 /** The open dialog. It is kept here because the row that opened it may disappear at any time. */
 const opened = signal<{ readonly dialog: ComponentChildren } | null>(null)
@@ -32,8 +32,10 @@ export const Action = (props: { label: string; primary?: boolean; dialog: Compon
 export interface Submission {
   /** Returns the trimmed text of a form field, or undefined if it is empty. */
   field(name: string): string | undefined
-  /** A key that stays the same until the user edits the input, so that a retry creates nothing twice. */
+  /** A key that stays the same until the user edits the input, so that a retry does nothing twice. */
   readonly idempotencyKey: string
+  /** Reports whether the dialog is still open. The user can close it while its request is on the way. */
+  isOpen(): boolean
 }
 
 interface DialogProps {
@@ -50,23 +52,28 @@ interface DialogProps {
 
 const newKey = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-')
 
-function useSubmit({ onSubmit, onEdit }: DialogProps, close: () => void) {
+function useSubmit({ title, onSubmit, onEdit }: DialogProps, dialog: RefObject<HTMLDialogElement | null>) {
   const [state, setState] = useState<{ isBusy?: boolean; problem?: string }>({})
   const key = useRef(newKey())
+  const isOpen = () => dialog.current?.open === true
+  const fail = (error: unknown): void => {
+    if (isOpen()) setState({ problem: errorMessage(error) })
+    else announceFailure(`${title.replace(/\?$/, '')}: ${errorMessage(error)}`)
+  }
   const submit = async (form: HTMLFormElement): Promise<void> => {
     const data = new FormData(form)
     const field = (name: string) => `${data.get(name) ?? ''}`.trim() || undefined
     setState({ isBusy: true })
-    const outcome = await onSubmit({ field, idempotencyKey: key.current })
+    const outcome = await onSubmit({ field, idempotencyKey: key.current, isOpen })
     setState({})
     if (outcome === undefined) return
-    close()
+    dialog.current?.close()
     announce(outcome)
   }
   const handlers = {
     onSubmit(event: Event & { currentTarget: HTMLFormElement }) {
       event.preventDefault()
-      if (!state.isBusy) submit(event.currentTarget).catch((error) => setState({ problem: errorMessage(error) }))
+      if (!state.isBusy) submit(event.currentTarget).catch(fail)
     },
     onInput() {
       key.current = newKey()
@@ -84,7 +91,7 @@ function ignoreSecondClick(event: MouseEvent): void {
 export function Dialog(props: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const close = () => dialog.current?.close()
-  const { isBusy, problem, handlers } = useSubmit(props, close)
+  const { isBusy, problem, handlers } = useSubmit(props, dialog)
   useLayoutEffect(() => dialog.current?.showModal(), [])
   const [opening] = useState(opened.peek())
   // The browser fires `close` asynchronously. A click may have opened the next dialog by then, and that one must stay open.

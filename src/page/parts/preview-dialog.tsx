@@ -51,8 +51,10 @@ export function PreviewDialog<Preview>(props: PreviewDialogProps<Preview>) {
     }
     return await onConfirm(preview, submission).catch((error: unknown) => {
       if (!isPreviewStale(error)) throw error
+      const problem = `${errorMessage(error)} Nothing was done.`
+      if (!submission.isOpen()) throw new Error(problem)
       // The user has to request the new preview, so that a second click cannot confirm something they have not seen.
-      setState({ problem: `${errorMessage(error)} Nothing was done.` })
+      setState({ problem })
       return undefined
     })
   }

@@ -62,8 +62,8 @@ export function ForkDialog({ lease }: { lease: Lease }) {
 }
 
 export function ExtendDialog({ lease }: { lease: Lease }) {
-  const onSubmit = async ({ field }: Submission) => {
-    const body = { extend_ttl: field('ttl') ?? '' }
+  const onSubmit = async ({ field, idempotencyKey }: Submission) => {
+    const body = { extend_ttl: field('ttl') ?? '', idempotencyKey }
     const { expires_at } = await call('extendLease', { params: { id: lease.name }, body })
     return `${nameOf(lease)} now ends at ${new Date(expires_at).toLocaleString()}.`
   }

@@ -105,6 +105,29 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     expect(await tab.audit()).toEqual([])
   })
 
+  test('extends once if the answer is lost, and shows a failure that arrives after Escape', async () => {
+    const LEASE = '**/v1/leases/lease-*'
+    await tab.page.route(LEASE, (route) => route.fetch().then(() => route.abort()), { times: 1 })
+    await tab.press('Extend')
+    await tab.answer({}, 'Extend')
+    await tab.page.getByRole('dialog').locator('.notice.bad').waitFor()
+    await tab.answer({}, 'Extend')
+    await tab.see(/now ends at/)
+    await tab.page.getByRole('dialog').waitFor({ state: 'detached' })
+    const [{ id } = { id: '' }] = await stage.api.call('listLeases', {})
+    expect((await stage.api.call('getLease', { params: { id } })).extensions).toBe(2)
+
+    const escaped = Promise.withResolvers<void>()
+    await tab.page.route(LEASE, (route) => escaped.promise.then(() => route.continue()), { times: 1 })
+    await tab.press('Extend')
+    await tab.answer({ 'Time to add': '300h' }, 'Extend')
+    await tab.page.keyboard.press('Escape')
+    await tab.page.getByRole('dialog').waitFor({ state: 'detached' })
+    escaped.resolve()
+    await tab.see(/^Extend .*: Extension would exceed maximum TTL/)
+    await tab.press('Dismiss')
+  })
+
   test('forks a lease', async () => {
     await tab.press('Fork')
     await tab.answer({ Name: 'copy' }, 'Fork')
@@ -383,7 +406,7 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     const width = async () => (await row('first').locator('p').first().boundingBox())?.width ?? 0
     await atBothWidths('leases', () => expect.poll(width, PATIENT).toBeGreaterThan(200))
     expect(await row('first').textContent()).toContain(MARKUP)
-    expect(await row('first').getByRole('button').allInnerTexts()).toEqual(['Release'])
+    expect(await row('first').getByRole('button').allInnerTexts()).toEqual(['Extend', 'Release'])
     await row('second').getByRole('button', { name: 'Release' }).click()
     await tab.answer({ Reason: MARKUP }, 'Release')
     await tab.see('You released second')

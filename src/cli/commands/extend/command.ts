@@ -21,7 +21,7 @@ export const extendCommand = defineCommand({
   ],
   options: [{ flags: '--ttl <duration>', description: 'time to add, such as 30m', default: '30m' }],
   async run(context, input) {
-    const body = { extend_ttl: durationText(input, 'ttl') ?? '30m' }
+    const body = { extend_ttl: durationText(input, 'ttl') ?? '30m', idempotencyKey: crypto.randomUUID() }
     const id = await findLease(context, input.args[0])
     const { expires_at: expiresAt, warning } = await context.call('extendLease', { params: { id }, body })
     if (warning !== undefined) context.output.note(`kobe: warning: ${warning}`)

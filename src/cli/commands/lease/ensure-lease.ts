@@ -42,7 +42,7 @@ export async function extendIfAsked(
   ttl: string | undefined,
 ): Promise<LeaseSummary> {
   if (ttl === undefined || lease.phase !== 'Bound') return lease
-  const input = { params: { id: lease.id }, body: { extend_ttl: ttl } }
+  const input = { params: { id: lease.id }, body: { extend_ttl: ttl, idempotencyKey: crypto.randomUUID() } }
   try {
     const { expires_at } = await context.call('extendLease', input)
     return { ...lease, expires_at }

@@ -249,6 +249,27 @@ describe('PATCH /v1/leases/:id', () => {
     expect((await stored(id)).status?.extensionsCount).toBe(1)
   })
 
+  it('adds the time of one idempotency key once, on any replica and after the last allowed extension', async () => {
+    const id = await bound()
+    const send = (idempotencyKey: string, extend_ttl = '30m') =>
+      world.call('PATCH', `/v1/leases/${id}`, { extend_ttl, idempotencyKey })
+    const replica = await world.replica()
+    const headers = { authorization: 'Bearer token-of-ci', 'idempotency-key': 'a' }
+    const [first, repeated] = await Promise.all([
+      send('a'),
+      replica.inject({ method: 'PATCH', url: `/v1/leases/${id}`, headers, payload: { extend_ttl: '30m' } }),
+    ])
+    expect(repeated.json()).toEqual(first.body)
+    await world.synced()
+    expect((await send('a', '1m')).body.reason).toBe('idempotency_mismatch')
+    const second = await send('b')
+    for (const key of ['a', 'b']) expect((await send(key)).body).toEqual(second.body)
+    expect((await stored(id)).status?.extensionsCount).toBe(2)
+    expect(world.logs.filter(({ message }) => message === 'lease.extend')).toHaveLength(2)
+    await world.call('DELETE', `/v1/leases/${id}`)
+    expect((await send('b')).body.reason).toBe('lease_not_bound')
+  })
+
   it('counts parallel extensions one by one', async () => {
     const id = await bound()
     const answers = await Promise.all(Array.from({ length: 6 }, () => extend(id, '1m')))

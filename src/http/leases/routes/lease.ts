@@ -18,10 +18,11 @@ import { isActive, isPending, phaseOf } from '../../../core/lease/lease-state.ts
 import { ApiError } from '../../errors.ts'
 import { auditCall } from '../../server/audit-call.ts'
 import { routeSchemas } from '../../server/openapi.ts'
+import { IdempotencyHeaders } from '../../server/schema.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { longPoll, waitMs } from '../../server/wait.ts'
 import { auditInspection, leaseAnswer } from '../lease-answer.ts'
-import { durationField, keyHash } from '../lease-request.ts'
+import { durationField, idempotencyKeyOf, keyHash } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { waitingOf } from '../lease-view.ts'
@@ -68,6 +69,7 @@ const EXTEND_SCHEMA = leaseRoute('extendLease', {
   summary: 'Extend a lease',
   description:
     "Postpones the expiry of the lease. Your AccessPolicy rule limits the number of extensions (`maxExtensions`) and the total duration (`maxTtl`), which counts from `boundAt`. If the rule lists `view` and `extend` under `leases`, you can extend anybody's lease in the pools that you may use.",
+  headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: ExtendLeaseBody,
   response: { 200: LeaseExtended },
@@ -77,10 +79,12 @@ const EXTEND_SCHEMA = leaseRoute('extendLease', {
     'extension_budget_exhausted',
     'extension_too_long',
     'extension_refused',
+    'invalid_idempotency_key',
+    'idempotency_mismatch',
     'conflict_retryable',
   ],
 })
-type ExtendRoute = { Params: Params; Body: ExtendLeaseBody }
+type ExtendRoute = { Params: Params; Body: ExtendLeaseBody; Headers: Static<typeof IdempotencyHeaders> }
 const KeepBody = Type.Object({ ttl: text('How long to keep the cluster from now, such as `30m`.') })
 type KeepRoute = { Params: Params; Body: Static<typeof KeepBody>; Querystring: { job?: JobResult } }
 const KEEP_SCHEMA = leaseRoute('keepLease', {
@@ -174,11 +178,15 @@ async function extend(services: LeaseServices, request: FastifyRequest<ExtendRou
   const principal = services.sessions.principalOf(request)
   const lease = await leaseFor(services.store, principal, 'extend', request.params.id)
   const ms = durationField(request.body.extend_ttl, 'extend_ttl') ?? 0
-  const extended = await services.writes.extend(lease, { ms, policy: leasePolicyOf(principal.rule) })
-  services.metrics.claims.inc({ profile: extended.spec.poolRef, event: 'extended' })
+  const key = idempotencyKeyOf(request.body, request.headers['idempotency-key'])
+  const extension = { ms, policy: leasePolicyOf(principal.rule), keyHash: key && keyHash(principal, key) }
+  const { lease: extended, isRepeat } = await services.writes.extend(lease, extension)
   const expiresAt = extended.status?.expiresAt
-  const requester = isOwn(lease, principal) ? undefined : ownerOf(lease)
-  auditCall(services, request, 'lease.extend', { ...leaseAuditFields(extended), expiresAt, requester })
+  if (!isRepeat) {
+    services.metrics.claims.inc({ profile: extended.spec.poolRef, event: 'extended' })
+    const requester = isOwn(lease, principal) ? undefined : ownerOf(lease)
+    auditCall(services, request, 'lease.extend', { ...leaseAuditFields(extended), expiresAt, requester })
+  }
   return { expires_at: expiresAt, warning: deletionWarning(services, extended) }
 }
 
