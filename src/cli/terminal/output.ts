@@ -29,6 +29,8 @@ export interface Output {
    * then be a command to copy.
    */
   line(text?: string | Line): void
+  /** Prints several lines as `line` does, in one write. */
+  lines(texts: readonly string[]): void
   /** Prints a label and text to stdout. The text is wrapped at 80 columns, unless the format is `wide`. */
   wrap(label: string, text: string, tone?: Tone): void
   /** Prints a label and text to stdout. The text is wrapped to the width of a terminal, and stays on one line in a log. */
@@ -47,6 +49,10 @@ export interface Output {
   result<T>(value: T, printText: (value: T) => void): Promise<undefined>
   /** Prints a value to stdout as one line of a JSON stream. */
   event(value: object): void
+  /** Prints several values as `event` does, in one write. */
+  events(values: readonly object[]): void
+  /** Returns true while so much output waits in memory for a slow reader that a stream without an end must not add to it. */
+  isBehind(): boolean
   /** Prints a warning of one or more lines to stderr. With `-o json`, it is printed as one line of JSON. */
   note(text: string | readonly string[]): void
   /** Prints an informational message to stderr, as `note` does, unless `--quiet` is given. */
@@ -59,6 +65,8 @@ export interface Output {
   /** Ends the current progress message, which erases it on a terminal. */
   progressDone(): void
 }
+
+const MAX_UNREAD_LENGTH = 8 << 20
 
 interface OutputStyle {
   readonly color: boolean
@@ -107,6 +115,9 @@ export function createOutput(out: Sink, err: Sink, style: OutputStyle): Output {
   }
   return {
     line,
+    lines: (texts) => {
+      stdout.write(renderNote(texts, out, format))
+    },
     wrap: (label, text, tone) => wrapped(label, text, textColumns(format ?? 'text'), tone).forEach(line),
     say(label, text, tone) {
       const indent = label.length <= columnsOf(out, format) - MIN_COLUMNS ? label.length : 2
@@ -131,6 +142,10 @@ export function createOutput(out: Sink, err: Sink, style: OutputStyle): Output {
     event: (value) => {
       stdout.write(jsonLine(value))
     },
+    events: (values) => {
+      stdout.write(values.map((value) => jsonLine(value)).join(''))
+    },
+    isBehind: () => (out.writableLength ?? 0) + (err.writableLength ?? 0) > MAX_UNREAD_LENGTH,
     note,
     hint: quiet ? () => undefined : note,
     progress: (text, facts) => progress.show(printable(text), facts),

@@ -4,6 +4,8 @@ import { jsonLine } from './printable.ts'
 
 export interface Sink {
   write(text: string): unknown
+  /** How much has been written, but not yet taken by the reader. */
+  readonly writableLength?: number
   readonly isTTY?: boolean
   readonly columns?: number
   readonly rows?: number

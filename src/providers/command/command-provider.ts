@@ -48,8 +48,11 @@ export interface CommandProviderOptions {
   readonly until?: number | undefined
   /** The nodes that the user has named with `--retry`. */
   readonly retried?: readonly string[]
-  /** Runs the user's command for a node. The promise must not reject. */
-  readonly run: (node: Node) => Promise<CommandOutcome>
+  /**
+   * Runs the user's command for a node. The promise must not reject. If work is left after the command has ended, such
+   * as printing its output, `storeOutcome` is called first, so that a crash in that work does not lose the outcome.
+   */
+  readonly run: (node: Node, storeOutcome: (outcome: CommandOutcome) => Promise<void>) => Promise<CommandOutcome>
   readonly clock: Clock
 }
 
@@ -87,8 +90,24 @@ function machineAt(node: Node, stage: ReturnType<typeof stageOf>, isResumed: boo
 const refuse = (): Promise<never> =>
   Promise.reject(new ProviderError('Refused', '`kobe node maintain` only runs its command'))
 
+/** Runs the user's command, and calls `record` once with its outcome, as soon as that is known. */
+async function runAndRecord(
+  { run, store }: CommandProviderOptions,
+  node: Node,
+  record: (outcome: CommandOutcome) => void,
+): Promise<void> {
+  let isRecorded = false
+  const outcome = await run(node, async (early) => {
+    isRecorded = true
+    record(early)
+    // The run's next poll repeats a write that fails, and reports the failure.
+    await store.save().catch(() => undefined)
+  })
+  if (!isRecorded) record(outcome)
+}
+
 export function createCommandProvider(options: CommandProviderOptions): CommandProvider {
-  const { store, leftOut, until, retried = [], run, clock } = options
+  const { store, leftOut, until, retried = [], clock } = options
   const resumed = nodesInProgress(store.record)
   const running = new Map<string, Promise<void>>()
   /**
@@ -143,9 +162,10 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     store.record = withStartedRetirement(store.record, node, api.nodes.list())
     const command = store.record.commands.get(name)
     const saved = store.save()
+    const end = (outcome: CommandOutcome): void =>
+      set(name, command && withRetirementEnd({ ...command, outcome, endedAt: timestamp() }))
     const ended = saved.then(
-      async () =>
-        set(name, command && withRetirementEnd({ ...command, outcome: await run(node), endedAt: timestamp() })),
+      () => runAndRecord(options, node, end),
       () => set(name, before),
     )
     running.set(

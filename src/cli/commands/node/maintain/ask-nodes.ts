@@ -10,23 +10,24 @@ import { playbookLimit, reachesNode } from '../../../../core/maintain/playbook.t
 import type { CommandOutcome } from '../../../../core/maintain/record.ts'
 import type { CommandValues } from '../../../../core/maintain/targets.ts'
 import { valuesOf } from '../../../../core/maintain/targets.ts'
-import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import { mapConcurrently } from '../../../../kube/map-concurrently.ts'
 import type { RunStore } from '../../../../operator/maintain/run-store.ts'
 import type { CommandContext } from '../../../define-command.ts'
-import { runWithOutput } from './node-command.ts'
+import { lastLineReader, runWithOutput } from './node-command.ts'
 import { askTimeoutMs } from './request.ts'
 import { isText, refusal, type Session } from './session.ts'
 
 type AskingSession = Session & { readonly store: RunStore }
 
 const AT_A_TIME = 4
-const MAX_LINES = 10_000
+/** How many characters of a command's stdout are judged. */
+const MAX_STDOUT_LENGTH = 1 << 20
 
 interface Answer {
   readonly values: CommandValues
   readonly outcome: CommandOutcome
-  readonly stdout: readonly string[]
+  /** Whether the answer refuses the run. */
+  readonly isRefusal: boolean
   /** The last line of stderr that is not empty. */
   readonly lastLine: string
 }
@@ -44,7 +45,7 @@ async function askEach(
   { context, request, store }: AskingSession,
   command: readonly string[],
   nodes: readonly Node[],
-  refuses: (answer: Answer) => boolean,
+  refuses: (outcome: CommandOutcome, values: CommandValues, stdout: readonly string[]) => boolean,
 ): Promise<Answer[]> {
   const task = { command, timeoutMs: askTimeoutMs(store.record.options), signal: context.signal }
   let isRefused = false
@@ -52,16 +53,18 @@ async function askEach(
   const answers = await mapConcurrently(all, AT_A_TIME, async (values): Promise<Answer[]> => {
     if (isRefused || context.signal.aborted) return []
     const stdout: string[] = []
-    let lastLine = ''
-    const outcome = await runWithOutput(context, { ...task, values }, [
-      (line) => stdout.length < MAX_LINES && stdout.push(line),
-      (line) => {
-        lastLine = truncate(line.trim()) || lastLine
-      },
-    ])
-    const answer = { values, outcome, stdout, lastLine }
-    isRefused ||= refuses(answer)
-    return [answer]
+    let length = 0
+    const keep = (lines: readonly string[]): void => {
+      for (const line of lines) {
+        length += line.length + 1
+        if (length <= MAX_STDOUT_LENGTH) stdout.push(line)
+      }
+    }
+    const stderr = lastLineReader()
+    const outcome = await runWithOutput(context, { ...task, values }, [{ lines: keep }, stderr])
+    const isRefusal = refuses(outcome, values, stdout)
+    isRefused ||= isRefusal
+    return [{ values, outcome, isRefusal, lastLine: stderr.line }]
   })
   context.signal.throwIfAborted()
   return answers.flat()
@@ -88,14 +91,14 @@ export async function askOnlyIf(
   onlyIf: readonly string[],
   nodes: readonly Node[],
 ): Promise<SkippedNode[]> {
-  const refuses = ({ outcome }: Answer): boolean => outcome !== 0 && outcome !== 1
   warnOfShellSyntax(session.context, '--only-if', onlyIf)
   if (isText(session.context)) session.context.output.hint(`running --only-if for ${plural(nodes.length, 'node')}`)
-  const answers = await askEach(session, onlyIf, nodes, refuses)
-  if (answers.some(refuses))
+  const answers = await askEach(session, onlyIf, nodes, (outcome) => outcome !== 0 && outcome !== 1)
+  const refusals = answers.filter(({ isRefusal }) => isRefusal)
+  if (refusals.length > 0)
     throw refusal(
       'the run is refused, because --only-if gave no answer',
-      answers.filter(refuses).map(describeAnswer).join('; '),
+      refusals.map(describeAnswer).join('; '),
       'make it exit with 0 for a node that needs work, and with 1 for one that does not; nothing was changed',
     )
   return answers
@@ -111,10 +114,15 @@ export async function requirePlaysFor(session: AskingSession, nodes: readonly No
   const { command, checksHosts } = session.request
   const limit = playbookLimit(command)
   if (limit === undefined || !checksHosts || nodes.length === 0) return
-  const refuses = ({ outcome, values, stdout }: Answer): boolean => outcome !== 0 || !reachesNode(limit, values, stdout)
   if (isText(session.context))
     session.context.output.hint(`checking that the playbook reaches ${plural(nodes.length, 'node')}`)
-  const missed = (await askEach(session, command.toSpliced(1, 0, '--list-hosts'), nodes, refuses)).filter(refuses)
+  const answers = await askEach(
+    session,
+    command.toSpliced(1, 0, '--list-hosts'),
+    nodes,
+    (outcome, values, stdout) => outcome !== 0 || !reachesNode(limit, values, stdout),
+  )
+  const missed = answers.filter(({ isRefusal }) => isRefusal)
   if (missed.length > 0)
     throw refusal(
       'the run is refused, because `ansible-playbook --list-hosts` does not show that a play reaches every node',

@@ -170,10 +170,10 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
     until: request.until,
     retried: request.retry,
     checks,
-    run: async (node) =>
+    run: async (node, storeOutcome) =>
       task.command.length === 0
         ? 0
-        : await runNodeCommand(context, { ...task, values: valuesOf(node, request.verb === 'retire') }),
+        : await runNodeCommand(context, { ...task, storeOutcome, values: valuesOf(node, request.verb === 'retire') }),
   })
   lock.reconnect = () => {
     cluster.client.disconnect()

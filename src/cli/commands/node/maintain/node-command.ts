@@ -1,20 +1,22 @@
 /** Runs the user's command for one node. The command gets its own process session, so it has no terminal and Ctrl-C does not reach it. */
 
 import { once } from 'node:events'
-import { accessSync, constants as files, statSync } from 'node:fs'
 import { constants } from 'node:os'
-import { basename, delimiter, resolve } from 'node:path'
 import spawn from 'cross-spawn'
 import { errorMessage } from '../../../../base/error-message.ts'
+import { plural } from '../../../../base/plural.ts'
 import { processEnv } from '../../../../config.ts'
 import type { CommandOutcome } from '../../../../core/maintain/record.ts'
 import { type CommandValues, valuesProblem, variablesOf, withValues } from '../../../../core/maintain/targets.ts'
+import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import type { CommandContext } from '../../../define-command.ts'
+import { canFindProgram } from '../../../processes/find-program.ts'
 import { ignoringGone, trackProcessTree } from '../../../processes/process-tree.ts'
 import { DEFAULT_GRACE_PERIOD_MS } from '../../../processes/run-child.ts'
 import { usageError } from '../../../user-error.ts'
-import { type OutputFile, openOutputFile } from './output-file.ts'
+import type { LineReader } from './line-feed.ts'
+import { type OutputPipe, openOutputPipe } from './output-pipe.ts'
 
 interface NodeCommand {
   readonly command: readonly string[]
@@ -25,18 +27,15 @@ interface NodeCommand {
   readonly timeoutMs: number
   /** The signal that kills the command when it is aborted. */
   readonly signal: AbortSignal
+  /** Stores the outcome. It is called before the rest of the output is printed, and must not reject. */
+  readonly storeOutcome?: (outcome: CommandOutcome) => Promise<void>
 }
 
 const POLL_MS = 100
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, files.X_OK)
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
-}
+/** The most time that one poll counts against the command's timeout. While this process is suspended, a command that prints has to wait for it. */
+const MAX_POLL_MS = 2_000
+/** How long the end of the output waits for the outcome to be stored. The API server may be down with the node. */
+const MAX_STORING_MS = 1_000
 
 /**
  * Throws if the command's program cannot be found, so that a typo is noticed before a node is drained. The check is
@@ -44,18 +43,42 @@ function isExecutable(path: string): boolean {
  */
 export function requireProgram([program]: readonly string[], cwd: string): void {
   if (program === undefined || /^\S*\{(node|address|machine)\}/.test(program) || process.platform === 'win32') return
-  const folders = program === basename(program) ? (processEnv()['PATH'] ?? '').split(delimiter) : ['']
-  if (folders.some((folder) => isExecutable(resolve(cwd, folder, program)))) return
+  if (canFindProgram(program, cwd)) return
   throw usageError(
     `${program} was not found, or is not executable`,
     "check its name and permissions; no shell is used, so pipes and the like need `sh -c '...'`",
   )
 }
 
-function printer({ output, format, quiet }: CommandContext, node: string, stream: string): (line: string) => void {
-  if (quiet && stream === 'stdout') return () => undefined
-  if (format === 'json') return (line) => output.event({ event: 'output', node, stream, line })
-  return (line) => (format === 'yaml' ? output.note : output.line)(`${node} | ${line.replaceAll('\t', '    ')}`)
+function printer({ output, format, quiet }: CommandContext, node: string, stream: string): LineReader {
+  if (quiet && stream === 'stdout') return { lines: () => undefined }
+  const { isBehind } = output
+  if (format === 'json')
+    return {
+      isBehind,
+      lines: (lines) => output.events(lines.map((line) => ({ event: 'output', node, stream, line }))),
+      omitted: (bytes) => output.event({ event: 'omitted', node, stream, bytes }),
+    }
+  const print = format === 'yaml' ? output.note : output.lines
+  return {
+    isBehind,
+    lines: (lines) => print(lines.map((line) => `${node} | ${line.replaceAll('\t', '    ')}`)),
+    omitted: (bytes) =>
+      print([`kobe: left out ${plural(bytes, 'byte')} from ${node}, which came faster than they could be printed`]),
+  }
+}
+
+/** Returns a reader that keeps the beginning of the last line that is not empty. */
+export function lastLineReader(): LineReader & { readonly line: string } {
+  let last = ''
+  return {
+    get line() {
+      return last
+    },
+    lines(lines) {
+      last = truncate(lines.findLast((line) => line.trim() !== '')?.trim() ?? last)
+    },
+  }
 }
 
 export async function runNodeCommand(
@@ -83,25 +106,26 @@ export async function runNodeCommand(
 export async function runWithOutput(
   { output, cwd }: CommandContext,
   task: NodeCommand,
-  readers: readonly ((line: string) => void)[],
+  readers: readonly LineReader[],
 ): Promise<CommandOutcome> {
-  const outputs: OutputFile[] = []
+  const outputs: OutputPipe[] = []
+  let outcome: CommandOutcome = 'NotStarted'
   try {
+    for (const reader of readers) outputs.push(await openOutputPipe(reader))
     task.signal.throwIfAborted()
-    for (const reader of readers) outputs.push(openOutputFile(reader))
-    return await supervise(task, cwd, outputs)
+    outcome = await supervise(task, cwd, outputs)
   } catch (error) {
     output.note(`kobe: the command for ${task.values?.node ?? 'a check'} cannot be run: ${errorMessage(error)}`)
-    return 'NotStarted'
-  } finally {
-    await Promise.all(outputs.map((file) => file.close()))
   }
+  if (task.storeOutcome) await Promise.race([task.storeOutcome(outcome), systemClock.after(MAX_STORING_MS)])
+  await Promise.all(outputs.map((pipe) => pipe.close()))
+  return outcome
 }
 
 async function supervise(
   { command, values, timeoutMs, signal, env: further }: NodeCommand,
   cwd: string,
-  outputs: readonly OutputFile[],
+  outputs: readonly OutputPipe[],
 ): Promise<CommandOutcome> {
   const problem = values && valuesProblem(values, command)
   if (problem !== undefined) throw new Error(problem)
@@ -119,22 +143,24 @@ async function supervise(
     env,
     detached: true,
     windowsHide: true,
-    stdio: ['ignore', outputs[0]?.fd, outputs.at(-1)?.fd],
+    stdio: ['ignore', outputs[0]?.input, outputs.at(-1)?.input],
   })
   const exited = once(child, 'exit').then(
     ([code, killedBy]): number => code ?? 128 + constants.signals[killedBy as NodeJS.Signals],
   )
   if (child.pid === undefined) return await exited
-  const deadline = systemClock.monotonic() + timeoutMs
+  let leftMs = timeoutMs
   const pause = async (): Promise<void> => {
+    const startedAt = systemClock.monotonic()
     await systemClock.after(POLL_MS)
-    for (const file of outputs) file.read()
+    for (const pipe of outputs) pipe.catchUp()
+    leftMs -= Math.min(MAX_POLL_MS, systemClock.monotonic() - startedAt)
   }
   const isRunning = (): boolean => (child.exitCode ?? child.signalCode) === null
   // This prevents an unhandled rejection: on Windows, a missing program is reported only after the spawn. The error is
   // thrown when `exited` is awaited below.
   exited.catch(() => undefined)
-  while (isRunning() && !signal.aborted && systemClock.monotonic() < deadline) await pause()
+  while (isRunning() && !signal.aborted && leftMs > 0) await pause()
   // The command gets one more poll before it is killed. If this process was suspended past the deadline, the command's
   // exit event may still be queued.
   if (isRunning()) await pause()

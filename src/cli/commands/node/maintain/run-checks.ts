@@ -8,10 +8,9 @@ import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../../..
 import type { CommandOutcome, RunOptions } from '../../../../core/maintain/record.ts'
 import { valuesOf } from '../../../../core/maintain/targets.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
-import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import type { RunnerChecks } from '../../../../operator/maintain/operation-runner.ts'
 import type { CommandContext } from '../../../define-command.ts'
-import { runWithOutput } from './node-command.ts'
+import { lastLineReader, runWithOutput } from './node-command.ts'
 import { askTimeoutMs } from './request.ts'
 import { isText, refusal, type Session } from './session.ts'
 
@@ -112,17 +111,13 @@ export class RunChecks implements RunnerChecks {
   }
 
   async #call(check: RunCheck, node: Node | undefined, signal: AbortSignal): Promise<CheckResult> {
-    let line = ''
+    const last = lastLineReader()
     const values = node && valuesOf(node)
     const task = { command: check.command, values, env: this.#env, timeoutMs: this.timeoutMs, signal }
-    const call = runWithOutput(this.#context, task, [
-      (text) => {
-        line = truncate(text.trim()) || line
-      },
-    ])
+    const call = runWithOutput(this.#context, task, [last])
     this.#calls.add(call)
     const outcome = await call.finally(() => this.#calls.delete(call))
-    return { check, node: values?.node, outcome, line }
+    return { check, node: values?.node, outcome, line: last.line }
   }
 
   /** Prints a check's result only if it has changed from pass to fail or back, because a check runs every few seconds. */
