@@ -3,6 +3,7 @@ import { basename } from 'node:path'
 import { isatty } from 'node:tty'
 import type { CliIo } from './cli/cli-io.ts'
 import { ENDING_SIGNALS, type EndingSignal, Interrupt, interruptCode, SIGNALS_TO_FORCE } from './cli/interrupt.ts'
+import { isUnderNohup } from './cli/processes/nohup.ts'
 import { runCli } from './cli/program.ts'
 import { guardStandardStreams } from './cli/terminal/standard-streams.ts'
 import { processEnv } from './config.ts'
@@ -10,9 +11,11 @@ import { processEnv } from './config.ts'
 const streams = guardStandardStreams()
 const interrupt = new AbortController()
 const listeners = new Set<(signal: EndingSignal) => void>()
+const ignoresHangup = isUnderNohup()
 let signals = 0
 for (const signal of ENDING_SIGNALS) {
   process.on(signal, () => {
+    if (signal === 'SIGHUP' && ignoresHangup) return
     interrupt.abort(new Interrupt(signal))
     for (const listener of listeners) listener(signal)
     // A signal counts towards a forced exit only if no command listens. A listening command escalates by itself and
@@ -39,6 +42,7 @@ const exitCode = await runCli({
   stderr: process.stderr,
   stdoutClosed: streams.stdoutClosed,
   signal: interrupt.signal,
+  ignoresHangup,
   onSignal(listener) {
     listeners.add(listener)
     return () => listeners.delete(listener)

@@ -11,6 +11,8 @@ export interface CliIo {
   /** A promise that resolves when the reader of stdout has closed the pipe. */
   readonly stdoutClosed?: Promise<void>
   readonly signal: AbortSignal
+  /** Whether the process runs under `nohup`, so that SIGHUP does not abort `signal`. */
+  readonly ignoresHangup?: boolean
   /** The name by which the user called the CLI: `kobe`, or `kubectl kobe` for the plugin. */
   readonly program?: string
   readonly onSignal?: (listener: (signal: EndingSignal) => void) => () => void

@@ -107,6 +107,8 @@ export interface CommandContext {
   readonly signal: AbortSignal
   /** Calls `listener` for every SIGINT, SIGTERM and SIGHUP, including the first. Returns a function that removes the listener. */
   onSignal(listener: (signal: EndingSignal) => void): () => void
+  /** Whether the process runs under `nohup`, so that SIGHUP neither aborts `signal` nor reaches a listener. */
+  readonly ignoresHangup?: boolean | undefined
   /** Returns true if the reader of stdout has closed the pipe. */
   readonly isStdoutClosed?: () => boolean
   /** Asks the user a question and returns the answer. This property is undefined if there is no terminal. */

@@ -109,6 +109,7 @@ function createContext(command: Command, io: CliIo): CommandContext {
     quiet,
     terminal: isDrawable(io.stdout, env, format) ? io.stdout : undefined,
     ask: io.ask,
+    ignoresHangup: io.ignoresHangup,
     onSignal: io.onSignal ?? (() => () => undefined),
     output,
     api,

@@ -13,6 +13,7 @@ import type { CommandContext } from '../define-command.ts'
 import { type EndingSignal, SIGNALS_TO_FORCE } from '../interrupt.ts'
 import type { Output } from '../terminal/output.ts'
 import { UserError } from '../user-error.ts'
+import { canFindProgram } from './find-program.ts'
 import { trackProcessTree } from './process-tree.ts'
 
 export const DEFAULT_GRACE_PERIOD_MS = 10_000
@@ -31,14 +32,17 @@ interface ChildOptions {
 }
 
 export async function runChild(
-  { cwd, onSignal, output }: Pick<CommandContext, 'cwd' | 'onSignal' | 'output'>,
+  { cwd, onSignal, output, ignoresHangup }: Pick<CommandContext, 'cwd' | 'onSignal' | 'output' | 'ignoresHangup'>,
   [program = '', ...args]: readonly string[],
   { variables, gracePeriodMs, stop }: ChildOptions,
 ): Promise<number> {
+  // Node.js starts every program with the default action for SIGHUP, so the protection of `nohup` has to be renewed.
+  const needsNohup = ignoresHangup && ['nohup', program].every((name) => canFindProgram(name, cwd))
+  const options = { cwd, env: { ...processEnv(), ...variables }, stdio: 'inherit' } as const
   let child: ChildProcess
   try {
     // This `spawn` comes from cross-spawn, because on Windows, Node.js itself neither finds nor starts a batch file such as npm.cmd.
-    child = spawn(program, args, { cwd, env: { ...processEnv(), ...variables }, stdio: 'inherit' })
+    child = needsNohup ? spawn('nohup', [program, ...args], options) : spawn(program, args, options)
   } catch (error) {
     output.note(`kobe: ${program} cannot be run: ${errorMessage(error)}`)
     return CANNOT_BE_RUN

@@ -1,4 +1,5 @@
 /** How `kobe node maintain` guards against its command, its connection and the clock. It runs from the built package, on simulated nodes. */
+import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { DAEMON_SETS, DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
@@ -18,7 +19,9 @@ import {
 } from '../../support/harness/maintain-world.ts'
 import { blocksOf, commandsIn, expectPrinted, isCommands } from '../../support/harness/manual.ts'
 import { WORKERS } from '../../support/harness/services-world.ts'
-import { until } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { ok, until } from '../../support/run.ts'
+import { say } from '../../support/say.ts'
 
 let cli: string
 beforeAll(async () => {
@@ -209,5 +212,78 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
     })
     await until('both pods are Ready', async () => (await readyPods(world)).length === 2)
     await expectEnd(world.maintain('--allow-last-worker'), 11, 'would have no place')
+  })
+})
+
+/** `performance.md` has the figures for a gigabyte. */
+const FLOOD_MB = Number(process.env['KOBE_TEST_FLOOD_MB'] ?? 100)
+const RUN = 'kobe node maintain --yes --settle-time 0s'
+
+describe.concurrent("Kobe's own trouble does not hurt the command", { timeout: 240_000 }, () => {
+  test.runIf(process.platform === 'linux').each([
+    ['a pipe', '', 'tail -c 20000'],
+    ['a pipe that is not read', '', '{ while [ -e patch.sh ] && [ ! -s peak ]; do sleep 0.2; done; tail -c 20000; }'],
+    [
+      'a slow pipe, as JSON',
+      '-o json',
+      '{ while [ -e patch.sh ] && [ ! -s peak ]; do head -c 50000 >/dev/null; sleep 0.2; done; tail -c 20000; }',
+    ],
+  ])('a flood of output into %s', async (title, flags, reader) => {
+    await using world = await startMaintainWorld(cli)
+    world.script(
+      'worker-1',
+      `yes 'Unpacking a package with a long name over its older version' | head -c ${FLOOD_MB}000000`,
+    )
+    world.script('worker-3', 'echo the last line; grep VmHWM /proc/$PPID/status >peak')
+    world.write('run', `ulimit -d 2000000; { ${RUN} ${flags} -- ./patch.sh {node}; echo "exit $?" >&2; } | ${reader}`)
+    const output = await expectEnd(world.shell('sh run'), 0, 'exit 0')
+    expect(output).not.toContain('the lock cannot be renewed')
+    expect([world.ran(), await world.leftovers()]).toEqual([WORKERS, []])
+    const peakMb = Number(/\d+/.exec(world.read('peak'))?.[0]) / 1000
+    say(`${FLOOD_MB} MB into ${title}: Kobe needs ${Math.round(peakMb)} MB`)
+    expect(peakMb).toBeLessThan(400)
+  })
+
+  test.runIf(needs('root'))('a full temporary folder, also for --only-if and the checks', async () => {
+    await using world = await startMaintainWorld(cli)
+    const TMPDIR = join(world.dir, 'tmp')
+    await ok('sh', ['-c', 'mkdir "$0"; mount -t tmpfs -o size=64k tmpfs "$0"', TMPDIR])
+    try {
+      await ok('sh', ['-c', 'head -c 65536 /dev/zero >"$0/filler"', TMPDIR])
+      world.write('talk', '#!/bin/sh\nset -e; seq 100000; echo finished >/dev/stderr\n')
+      world.script('worker-1', './talk')
+      const run = world.maintain('--only-if ./talk --healthy-if ./talk --soak 1s', { TMPDIR })
+      await expectFinished(world, run)
+      expect(run.output()).toContain('worker-1 | 100000\n')
+      expect(run.output()).toContain('worker-1 | finished\n')
+    } finally {
+      await ok('umount', ['-l', TMPDIR])
+    }
+  })
+
+  test('a command prints on after Kobe is killed, and the time in which Kobe is suspended does not count', async () => {
+    await using world = await startMaintainWorld(cli)
+    const print = 'head -c 2000000 /dev/zero | tr "\\0" x'
+    world.script('worker-1', `kill -STOP $PPID; (sleep 11; kill -CONT $PPID) & ${print}`)
+    world.script('worker-2', `kill -KILL $PPID; ${print} && echo yes >survived`)
+    const run = world.maintain('--command-timeout 10s')
+    expect(await run.exited, run.output().slice(-1_000)).toBe(-1)
+    await until('the command ends', () => world.read('survived'))
+    expect((await readRun(world.client))?.record?.commands.get('worker-1')?.outcome).toBe(0)
+  })
+
+  test('a run under nohup goes on after a hangup', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'kill -HUP $PPID')
+    await expectEnd(world.shell(`nohup ${RUN} -- ./patch.sh {node} >log 2>&1`), 0)
+    expect(world.read('log')).toContain('3 of 3 nodes done.')
+  })
+
+  test.runIf(process.platform === 'linux')('without nohup, a hangup stops a run that prints to a file', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'kill -HUP $PPID')
+    const line = `${RUN} -- ./patch.sh {node} >log 2>&1`
+    await expectEnd(world.shell(`script --quiet --return --command '${line}' /dev/null`), 129)
+    expect(world.read('log')).toContain('Not done: worker-2, worker-3.')
   })
 })

@@ -87,6 +87,26 @@ describe.runIf(needs('kubectl'))('the command line at work', () => {
     await nothingLeft()
   })
 
+  test('under nohup, neither kobe nor the command ends at a hangup', async () => {
+    const script = 'kill -HUP $PPID $$; kubectl get ns default -o name'
+    const args = [
+      '-c',
+      'exec nohup "$@" >nohup.log 2>&1',
+      'sh',
+      NODE,
+      BIN,
+      'with-lease',
+      'ci-small',
+      '--',
+      'sh',
+      '-c',
+      script,
+    ]
+    expect((await run('sh', args, { cwd: kobe.dir, env: env() })).code).toBe(0)
+    expect(readFileSync(join(kobe.dir, 'nohup.log'), 'utf8')).toContain('namespace/default')
+    await nothingLeft()
+  })
+
   test('after kill -9 of kobe the lease ends by missed heartbeats', async () => {
     // The command ends with its parent, as nobody else would end it.
     const command = await staying(

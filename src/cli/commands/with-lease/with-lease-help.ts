@@ -29,7 +29,7 @@ export const WITH_LEASE_DETAILS = [
   '',
   'kobe forwards SIGINT, SIGTERM and SIGHUP to the command. The command and its subprocesses are killed after',
   '--grace-period, or on the third signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle',
-  'it.',
+  'it. Under nohup, kobe and the command ignore SIGHUP.',
   '',
   'When the command exits, the cluster is released and the kubeconfig removed. If kobe itself is killed, the lease expires after',
   '--idle-timeout. If kobe gets SIGKILL, the command keeps running, and the kubeconfig stays in a private folder',
