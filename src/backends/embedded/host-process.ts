@@ -3,6 +3,7 @@
  * next `kobe up` adopts.
  */
 import { X509Certificate } from 'node:crypto'
+import { rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { CodedError } from '../../base/error-code.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -20,8 +21,9 @@ import {
 } from './launcher.ts'
 import { createHealthProbe } from './lifecycle/health-probe.ts'
 import { makePki } from './lifecycle/member-control.ts'
+import { damagedFiles, hasDatabase } from './records/damaged-files.ts'
 import { openMemberFolder } from './records/member-folder.ts'
-import type { Storage } from './records/member-record.ts'
+import { memberFile, type Storage } from './records/member-record.ts'
 
 export interface StartHostOptions {
   /** The host's folder for keys, data and log. */
@@ -57,6 +59,8 @@ export interface HostHandle {
   readonly adopted: boolean
   /** A description of each stored object that is corrupt. Such an object stays set aside until it is recreated or deleted. */
   readonly damaged: readonly string[]
+  /** The damaged files that this start has written anew. The host has new keys then. */
+  readonly rewritten?: readonly string[]
   /** The message for the user if the storage has lost acknowledged writes. */
   readonly lostWrites?: string | undefined
   /** Stops the host. If its storage is `memory`, this also removes its folder. */
@@ -128,6 +132,7 @@ function hostSpec(name: string, options: StartHostOptions): LaunchSpec {
 
 async function waitForHost(host: Host, timeoutMs: number): Promise<HostHandle> {
   const { launcher, spec } = host
+  const rewritten = await discardDamagedFiles(host)
   const before = await launcher.peek(spec.name, uid)
   refuseOtherStorage(spec, before)
   const renews = before !== undefined && (await certificatesEndSoon(host))
@@ -136,7 +141,24 @@ async function waitForHost(host: Host, timeoutMs: number): Promise<HostHandle> {
   if (renews) await openMemberFolder(host.folder).create(() => makePki(spec))
   const first = await launcher.ensure(spec)
   const state = first.state === 'Running' ? first : await untilRunning(host, first, timeoutMs)
-  return hostHandle(host, state, adopted)
+  return { ...(await hostHandle(host, state, adopted)), rewritten }
+}
+
+/**
+ * Removes the host's record if it or a key is damaged, and returns the damaged files. The start then writes a new record
+ * and new keys around the existing database, which alone cannot be made anew.
+ */
+async function discardDamagedFiles(host: Host): Promise<string[]> {
+  const { launcher, spec, folder } = host
+  const damaged = await damagedFiles(folder)
+  if (damaged.length === 0) return []
+  if (spec.storage === 'sqlite' && !hasDatabase(folder)) {
+    const files = [...new Set([join(folder, memberFile.data), ...damaged])].join(', ')
+    throw new HostStartError('StorageCorrupt', `the host control plane cannot start, because of damage to ${files}`)
+  }
+  await untilGone(host, () => launcher.stop(spec.name, uid))
+  await rm(join(folder, memberFile.record))
+  return damaged
 }
 
 /**

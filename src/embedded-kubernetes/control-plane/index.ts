@@ -39,3 +39,13 @@ export async function yamlToJson(text: string): Promise<string> {
 export async function isDamagedLog(log: Buffer): Promise<boolean> {
   return (await import('./store/sqlite-log.ts')).dropsCommits(log)
 }
+
+/** Returns true if this storage file is damaged. No server may have it open, and its write-ahead log is moved into it. */
+export async function isDamagedDatabase(path: string): Promise<boolean> {
+  return (await import('./store/sqlite-check.ts')).isDamagedFile(path)
+}
+
+/** Returns true if no server could start from this copy of a store's objects, because it is damaged or incomplete. */
+export async function isDamagedCopy(copy: Buffer): Promise<boolean> {
+  return !(await import('./store/copy-format.ts')).isWholeCopy(copy)
+}

@@ -5,9 +5,10 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { cp, mkdir, open, rm, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
-import { isDamagedLog } from '../../../embedded-kubernetes/control-plane/index.ts'
+import { isDamagedDatabase, isDamagedLog } from '../../../embedded-kubernetes/control-plane/index.ts'
+import { damagedFiles, hasDatabase } from './damaged-files.ts'
 import { openMemberFolder } from './member-folder.ts'
 import { memberFile } from './member-record.ts'
 
@@ -34,10 +35,20 @@ export async function backUpMember(from: string, to: string): Promise<void> {
 }
 
 /**
- * Reports whether the write-ahead log in this folder is corrupt, so that a start from it would lose writes. A running
- * server does not notice such corruption.
+ * Checks the copy that `backUpMember` has made, and returns the paths of the original's files that are damaged. A running
+ * server does not notice such damage, because it serves from memory.
  */
-export const hasDamagedLog = async (folder: string): Promise<boolean> =>
+export async function damageInBackup(from: string, to: string): Promise<string[]> {
+  // The log must be damaged in the original too, because a log that is written during the copy can look damaged in the
+  // copy. The database is then left unopened, so that the start after a restore finds the log and reports the loss.
+  if ((await hasDamagedLog(to)) && (await hasDamagedLog(from))) return [join(from, WAL)]
+  const damaged = await damagedFiles(to)
+  const database = join(to, memberFile.data)
+  if (hasDatabase(to) && (await isDamagedDatabase(database))) damaged.push(database)
+  return damaged.map((path) => join(from, relative(to, path)))
+}
+
+const hasDamagedLog = async (folder: string): Promise<boolean> =>
   existsSync(join(folder, WAL)) && (await isDamagedLog(readFileSync(join(folder, WAL))))
 
 /**

@@ -5,20 +5,22 @@
  */
 
 import { createWriteStream, existsSync } from 'node:fs'
-import { cp, mkdir, mkdtemp, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
-import { backUpMember, hasDamagedLog } from '../../../backends/embedded/records/back-up-member.ts'
+import { backUpMember, damageInBackup } from '../../../backends/embedded/records/back-up-member.ts'
 import { codeOf } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { linkTarget } from '../../../client/save-file.ts'
+import { isDamagedCopy } from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { tarOf } from '../../../net/tar.ts'
 import { markStateDir, memberNames, type StateDir, stateDirAt } from '../../../operator/start/state-dir.ts'
 import { IGNORE_ALL, isKobeState } from '../../../operator/start/state-owner.ts'
 import type { CommandContext } from '../../define-command.ts'
+import { emptyAuthorityFiles } from '../../local-kobe/damaged-state.ts'
 import { describeLeases, listHeldLeases, withHost } from '../../local-kobe/held-leases.ts'
 import { entriesOfLosses } from '../../local-kobe/lost-writes.ts'
 import { describeOperations, readNodeWork } from '../../local-kobe/node-work.ts'
@@ -38,12 +40,14 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
     const copy = stateDirAt(join(work, 'state', basename(dir.path)))
     const { leases = [], nodeWork } = await copyState(dir, copy, settings, context)
     writeSettings(copy.settingsFile, { ...settings, leases, nodeWork })
-    const damage = await describeDamage(dir, copy)
-    if (damage !== undefined && existsSync(target))
-      throw new Error(`${damage}. Such a backup must not replace an earlier one, so choose a new file name`)
+    const damaged = await findDamage(dir, copy)
+    if (damaged.length > 0 && existsSync(target))
+      throw damageError(`no backup was written, so that a damaged one does not replace ${path}`, damaged)
     const bytes = await pack(copy.path, join(work, 'archive'), context.signal)
     await rename(join(work, 'archive'), target)
-    if (damage !== undefined) context.output.note(`warning: ${damage}. Keep your earlier backups, and check the disk`)
+    // The archive is kept, because it may be the only copy of the intact clusters on a disk that is failing.
+    if (damaged.length > 0)
+      throw damageError(`the backup in ${path} is damaged, and can be restored only in part`, damaged)
     const missing = leases.filter(({ storage }) => storage !== 'sqlite')
     if (missing.length > 0)
       context.output.note(
@@ -69,23 +73,27 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
   }
 }
 
-/**
- * Returns a message that names the folders with a damaged write-ahead log, or undefined if there are none. A log counts
- * as damaged only if the original is too, because a log that is written during the copy can look damaged in the copy.
- */
-async function describeDamage(dir: StateDir, copy: StateDir): Promise<string | undefined> {
-  const damaged: string[] = []
-  for (const folder of [copy.host, ...memberNames(copy).map((name) => join(copy.members, name))]) {
-    const original = join(dir.path, relative(copy.path, folder))
-    if ((await hasDamagedLog(folder)) && (await hasDamagedLog(original))) damaged.push(original)
-  }
-  if (damaged.length === 0) return undefined
-  return `the write-ahead log is damaged in ${damaged.join(', ')}, so a restore would lose the latest writes`
+/** Checks the copy, and returns the paths of the damaged files in the state directory. */
+async function findDamage(dir: StateDir, copy: StateDir): Promise<string[]> {
+  const original = (path: string): string => join(dir.path, relative(copy.path, path))
+  const damaged = emptyAuthorityFiles(copy).map(original)
+  for (const folder of [copy.host, ...memberNames(copy).map((name) => join(copy.members, name))])
+    damaged.push(...(await damageInBackup(original(folder), folder)))
+  for (const name of (await readdir(copy.members)).filter((entry) => entry.endsWith('.snapshot')))
+    if (await isDamagedCopy(await readFile(join(copy.members, name)))) damaged.push(join(dir.members, name))
+  return damaged
 }
+
+const damageError = (message: string, files: readonly string[]): UserError =>
+  new UserError(message, {
+    why: `these files are damaged: ${files.join(', ')}`,
+    fix: 'keep your earlier backups, and check the disk. A cluster that is still running has its objects in memory, so save it with `kobe save` before you stop Kobe',
+  })
 
 const notWritten =
   (path: string) =>
   (cause: unknown): never => {
+    if (cause instanceof UserError) throw cause
     const isFull = ['ENOSPC', 'EDQUOT'].includes(codeOf(cause))
     const fix = isFull ? 'free twice the size of the state directory there' : 'remove the cause and try again'
     throw new UserError(`no backup was written, and ${path} is unchanged`, { why: errorMessage(cause), fix, cause })

@@ -41,12 +41,19 @@ const corrupt = () =>
  * @throws StoreError `Corrupt` if the copy is damaged, incomplete or of another format version.
  */
 export function readCopy(copy: Buffer): { readonly rows: Iterable<PersistedRow>; readonly revision: number } {
-  const end = copy.lastIndexOf(NEWLINE) + 1
-  const last = parseJson(copy.toString('utf8', end, end + PART_LENGTH))
+  const checked = checkCopy(copy)
+  if (checked === undefined) throw corrupt()
+  return { rows: rowsOf(checked.lines), revision: checked.revision }
+}
+
+export const isWholeCopy = (copy: Buffer): boolean => checkCopy(copy) !== undefined
+
+function checkCopy(copy: Buffer): { readonly lines: Buffer; readonly revision: number } | undefined {
+  const lines = copy.subarray(0, copy.lastIndexOf(NEWLINE) + 1)
+  const last = parseJson(copy.toString('utf8', lines.length, lines.length + PART_LENGTH))
   const { format, revision, checksum } = isRecord(last) ? last : {}
-  const isWhole = checksum === crc32(String(revision), crc32(copy.subarray(0, end)))
-  if (format !== FORMAT || typeof revision !== 'number' || !isWhole) throw corrupt()
-  return { rows: rowsOf(copy.subarray(0, end)), revision }
+  const isWhole = checksum === crc32(String(revision), crc32(lines))
+  return format === FORMAT && typeof revision === 'number' && isWhole ? { lines, revision } : undefined
 }
 
 function* rowsOf(lines: Buffer): Generator<PersistedRow> {

@@ -154,6 +154,16 @@ export function pragma(db: DatabaseSync, name: string): number {
   return Number(db.prepare(`PRAGMA ${name}`).get()?.[name] ?? 0)
 }
 
+/** Returns true if SQLite finds the file's structure intact. That covers the list of free pages, which reading every object does not touch. */
+export function isSound(db: DatabaseSync): boolean {
+  try {
+    return db.prepare('PRAGMA quick_check(1)').get()?.['quick_check'] === 'ok'
+  } catch (error) {
+    if (isDamage(error)) return false
+    throw error
+  }
+}
+
 /** Returns true if the error means that a part of the file is damaged, so that the rest may still be intact. */
 export function isDamage(error: unknown): boolean {
   // Kobe never writes a number that is too large for JavaScript, so reading one means that the file is damaged.

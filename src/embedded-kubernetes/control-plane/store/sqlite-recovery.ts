@@ -15,6 +15,7 @@ import {
   type FileContent,
   FORMAT_VERSION,
   fillFile,
+  isSound,
   NO_CONTENT,
   type OpenFile,
   openFile,
@@ -70,7 +71,7 @@ function openChecked(path: string): WholeFile {
   try {
     if (format === 0) return begin(db)
     const scan = scanFile(db, format)
-    if (scan.whole && format === FORMAT_VERSION) return { db, content: scan }
+    if (scan.whole && format === FORMAT_VERSION && isSound(db)) return { db, content: scan }
     db.close()
     return renew(path, scan)
   } catch (error) {
