@@ -105,7 +105,9 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
 
 function requestSwitches(runner: Runner) {
   const progress = logProgress(runner)
-  const onRetry = (error: KobeError): void => progress.show(`waiting - ${error.message}: ${error.why}`)
+  const onRetry = ({ reason, message, why }: KobeError): void => {
+    if (reason === 'quota_exhausted') progress.show(`waiting - ${message}: ${why}`)
+  }
   const waitForQuota = isOn(runner, 'wait-for-quota')
   return { fresh: isOn(runner, 'fresh'), waitForQuota, ...(waitForQuota && { onRetry }) }
 }

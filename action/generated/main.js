@@ -2505,10 +2505,15 @@ function createApi(target, defaults = {}) {
 			}).catch(rethrow);
 			return response.status >= 400 ? rethrow(errorOfResponse(response, target)) : response.body;
 		};
+		const onRetry = (...retry) => {
+			defaults.onRetry?.(...retry);
+			options.onRetry?.(...retry);
+		};
 		try {
 			return await withRetry(attempt, {
 				...defaults,
 				...omitUndefined(options),
+				onRetry,
 				clock,
 				mayRepeat
 			});
@@ -2993,7 +2998,9 @@ async function lease(runner, given, signal) {
 }
 function requestSwitches(runner) {
 	const progress = logProgress(runner);
-	const onRetry = (error) => progress.show(`waiting - ${error.message}: ${error.why}`);
+	const onRetry = ({ reason, message, why }) => {
+		if (reason === "quota_exhausted") progress.show(`waiting - ${message}: ${why}`);
+	};
 	const waitForQuota = isOn(runner, "wait-for-quota");
 	return {
 		fresh: isOn(runner, "fresh"),

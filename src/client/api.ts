@@ -82,8 +82,19 @@ export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi
       const response = await transfer({ signal, timeoutMs }).catch(rethrow)
       return response.status >= 400 ? rethrow(errorOfResponse(response, target)) : response.body
     }
+    // A call's own listener does not replace that of the API, which tells the user why nothing happens.
+    const onRetry: RetryOptions['onRetry'] = (...retry) => {
+      defaults.onRetry?.(...retry)
+      options.onRetry?.(...retry)
+    }
     try {
-      return await withRetry(attempt, { ...defaults, ...omitUndefined<CallOptions>(options), clock, mayRepeat })
+      return await withRetry(attempt, {
+        ...defaults,
+        ...omitUndefined<CallOptions>(options),
+        onRetry,
+        clock,
+        mayRepeat,
+      })
     } finally {
       if (attempts > 1) defaults.onRetriesOver?.()
     }

@@ -13,6 +13,7 @@ import { markStateDir, openStateDir, type StateDir } from '../../operator/start/
 import { PACKAGE_ROOT } from '../../package-root.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
+import { requireSpaceToStart } from './disk-space.ts'
 import { type RunningKobe, runningProcess } from './run-lock.ts'
 import { printSummary, type ScreenFacts } from './screen.ts'
 import { settingsIfReadable } from './settings.ts'
@@ -53,6 +54,8 @@ export async function runDetached(
 }
 
 async function start(dir: StateDir, request: Request, context: CommandContext): Promise<number> {
+  // The space is checked here too, because on a full disk the background process cannot write its error to the log.
+  requireSpaceToStart(dir.path)
   // The log first gets a name with this process's ID, because another `kobe up --detach` may be starting at the same
   // time. The log is renamed unless that other start takes the state directory.
   const log = `${dir.detachedLog}.${process.pid}`
@@ -92,10 +95,9 @@ async function start(dir: StateDir, request: Request, context: CommandContext): 
     return reportStarted(running, running.facts, dir, { ...context, loginPath })
   }
   const end = child.signalCode === null ? '' : ` (it was ended by ${child.signalCode})`
-  context.output.note([
-    ...readFileSync(dir.detachedLog, 'utf8').split('\n').filter(Boolean),
-    `Kobe did not start${end}; its log is ${dir.detachedLog}`,
-  ])
+  const lines = readFileSync(dir.detachedLog, 'utf8').split('\n').filter(Boolean)
+  context.output.note([...lines, `Kobe did not start${end}; its log is ${dir.detachedLog}`])
+  requireSpaceToStart(dir.path)
   return child.exitCode || EXIT.failure
 }
 

@@ -95,9 +95,11 @@ function requireMetricsToken({ deps: { caches, namespace } }: RouteDeps, { heade
 
 function problemsOf({ deps, closing }: RouteDeps, kubernetes: string | undefined): string[] {
   const cache = deps.notReady?.()
+  const disk = deps.ownAttention?.().find(({ reason }) => reason === 'DiskFull')
   return [
     ...(kubernetes === undefined ? [] : [`kubernetes: ${kubernetes}`]),
     ...(cache === undefined ? [] : [`cache: ${cache}`]),
+    ...(disk === undefined ? [] : [`disk: ${disk.title}; ${disk.cause}`]),
     ...(closing.aborted ? ['server: shutting down'] : []),
   ]
 }

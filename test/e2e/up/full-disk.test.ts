@@ -59,6 +59,8 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     expect(await kobe.cliOk('status')).toMatch(/^error: The disk of Kobe's state is full/)
     const { endpoint } = JSON.parse(readFileSync(join(kobe.stateDir, 'client.json'), 'utf8'))
     expect(await (await fetch(`${endpoint}/metrics`)).text()).toContain('kobe_disk_free_bytes{disk="state"} 0\n')
+    const ready = await fetch(`${endpoint}/readyz`)
+    expect([ready.status, await ready.text()]).toEqual([503, expect.stringMatching(/^disk: .* is full/)])
     // Small writes may still fit into the part of the write-ahead log that exists.
     await eventually('a lease names the disk', 60_000, async () => {
       const { stderr } = await kobe.cli(
@@ -70,6 +72,11 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
       )
       return /^kobe: The disk of Kobe's state is full/m.test(stderr)
     })
+    const args = ['lease', 'ci-small', `--metadata=a=${'x'.repeat(100_000)}`]
+    const patient = start(NODE, [join(ROOT, 'bin', 'kobe.js'), ...args], { cwd: kobe.dir, env: kobe.env })
+    await eventually('a lease that retries says why', 20_000, async () =>
+      /is full.*; retrying/.test(patient.output()),
+    ).finally(() => patient.child.kill('SIGKILL'))
     expect(await kobe.cli('doctor')).toMatchObject({ code: 13, stdout: expect.stringContaining('DiskFull') })
     running.child.kill('SIGINT')
     expect(await running.exited, running.output()).toBe(0)
@@ -95,12 +102,16 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     await expectNoProcess()
   })
 
-  test('full after a crash: kobe down stops every process', async () => {
+  test('full after a crash: kobe up --detach names the cause, and kobe down stops every process', async () => {
     await mount('32m')
     const running = await kobe.up()
     running.child.kill('SIGKILL')
     await running.exited
     await fill()
+    expect(await kobe.cli('up', '--detach')).toMatchObject({
+      code: 6,
+      stderr: expect.stringContaining('not enough disk space'),
+    })
     expect(await shellOk(kobe, 'kobe down')).toContain('Stopped 3 ')
     expect(existsSync(join(kobe.stateDir, 'host'))).toBe(true)
     await expectNoProcess()
