@@ -3,7 +3,10 @@
  * does not know, so a start with another host would destroy all of them.
  */
 
-import { openMemberFolder } from '../../backends/embedded/records/member-folder.ts'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { hasDatabase } from '../../backends/embedded/records/damaged-files.ts'
+import { memberFile } from '../../backends/embedded/records/member-record.ts'
 import { shellQuoted } from '../../base/shell-quoted.ts'
 import type { OpenBackends } from '../../operator/start/backends.ts'
 import { memberNames } from '../../operator/start/state-dir.ts'
@@ -17,9 +20,9 @@ type Start = Pick<UpContext, 'options' | 'dir'>
  * Throws if the state directory has members, but the data of the embedded host is missing. Starting anyway would create
  * an empty host that knows none of the members.
  */
-export async function requireEmbeddedHost({ options, dir }: Start, settings: UpSettings): Promise<void> {
+export function requireEmbeddedHost({ options, dir }: Start, settings: UpSettings): void {
   if (options.hostKubeconfig !== undefined || settings.storage === 'memory' || memberNames(dir).length === 0) return
-  if ((await openMemberFolder(dir.host).readRecord()) !== undefined) return
+  if (hasDatabase(dir.host) || existsSync(join(dir.host, memberFile.record))) return
   throw otherHostError(
     dir,
     `their pools and leases are stored in the host API, and ${dir.host} is missing or incomplete`,

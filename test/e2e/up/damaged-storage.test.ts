@@ -1,6 +1,16 @@
 /** Damaged bytes in the state folder of `kobe up`: the objects are named, everything else starts, and Ctrl-C works. */
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -242,7 +252,7 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     await interrupt(up)
   })
 
-  test('a backup of a damaged log warns, and does not replace an earlier one', async () => {
+  test('a backup of a damaged log fails, and does not replace an earlier one', async () => {
     up = await kobe.up()
     for (const name of ['rotten', 'second', 'third']) await host('create', 'configmap', name)
     const good = join(kobe.dir, 'good.tgz')
@@ -251,10 +261,10 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     const log = join(kobe.stateDir, 'host', 'data.sqlite-wal')
     await using file = await open(log, 'r+')
     await file.write('damage', readFileSync(log).indexOf('"name":"rotten"'))
-    const stderr = expect.stringMatching(/log is damaged in \S+host/)
+    const stderr = expect.stringMatching(/are damaged: \S+host\/data.sqlite-wal/)
     expect(await kobe.cli('backup', '--force', good)).toMatchObject({ code: 1, stderr })
     expect(readFileSync(good).equals(before)).toBe(true)
-    expect(await kobe.cli('backup', join(kobe.dir, 'new.tgz'))).toMatchObject({ code: 0, stderr })
+    expect(await kobe.cli('backup', join(kobe.dir, 'new.tgz'))).toMatchObject({ code: 1, stdout: '', stderr })
     await interrupt(up)
   })
 
@@ -279,5 +289,127 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     } finally {
       operator.child.kill('SIGKILL')
     }
+  })
+})
+
+describe.runIf(!ON_REAL_HOST)('a state folder with one damaged file', () => {
+  let kobe: TestKobe
+  let leased: string
+  const copyOf = (name: string): string => join(kobe.dir, name)
+  const kept = { name: 'kept', namespace: 'default' }
+  const guest = () => connect(readFileSync(join(kobe.dir, 'kubeconfig'), 'utf8'))
+
+  function restore(name: string): void {
+    rmSync(kobe.stateDir, { recursive: true, force: true })
+    cpSync(copyOf(name), kobe.stateDir, { recursive: true })
+  }
+
+  /** Returns every file of a copy of the state folder. One file stands for the compile cache, and one free member for all. */
+  function filesOf(name: string): string[] {
+    const files = readdirSync(copyOf(name), { recursive: true, encoding: 'utf8' })
+      .filter((file) => statSync(join(copyOf(name), file)).isFile())
+      .sort()
+    const kindOf = (file: string): string =>
+      file.includes(leased) ? file : file.replace(/^compile-cache.*/, 'cache').replace(/^members\/[^/]+/, 'free')
+    return [...new Map(files.map((file) => [kindOf(file), file])).values()]
+  }
+
+  beforeAll(async () => {
+    kobe = createTestKobe()
+    await kobe.cliOk('up', '--detach', '--http-port', '0', '--https-port', '0')
+    const lease: { id: string; kubeconfigPath: string } = await kobe.json('lease', 'ci-small')
+    // The kubeconfig is copied, because a purge removes the lease's own.
+    cpSync(lease.kubeconfigPath, join(kobe.dir, 'kubeconfig'))
+    leased = /pool-ci-small-\d+/.exec(await kobe.cliOk('list'))![0]
+    using client = guest()
+    await client.create(CONFIG_MAPS, { metadata: kept, data: { a: 'b' } })
+    await eventually('the pool is warm again', 60_000, async () => {
+      const members = readdirSync(join(kobe.stateDir, 'members'))
+      return members.filter((name) => existsSync(join(kobe.stateDir, 'members', name, 'ready.json'))).length === 3
+    })
+    const folders = ['host', ...readdirSync(join(kobe.stateDir, 'members')).map((name) => `members/${name}`)]
+    const up = JSON.parse(readFileSync(join(kobe.stateDir, 'up.json'), 'utf8'))
+    for (const identity of [up, ...folders.map((folder) => processOf(join(kobe.stateDir, folder)))]) {
+      await signalProcess(identity, 'SIGKILL')
+      await eventually('the process has ended', 30_000, async () => !(await isAlive(identity)))
+    }
+    cpSync(kobe.stateDir, copyOf('crashed'), { recursive: true })
+    await kobe.cliOk('up', '--detach')
+    await kobe.cliOk('down')
+    cpSync(kobe.stateDir, copyOf('stopped'), { recursive: true })
+  }, 180_000)
+  afterAll(() => kobe.dispose())
+
+  async function expectNothingLost(file: string): Promise<void> {
+    using client = guest()
+    const found = await eventually(`the leased cluster has its data without ${file}`, 30_000, () =>
+      client.get(CONFIG_MAPS, kept),
+    )
+    expect(found.data).toEqual({ a: 'b' })
+  }
+
+  async function expectPurge(file: string): Promise<void> {
+    expect(await kobe.cli('down', '--purge', '--yes'), file).toMatchObject({ code: 0 })
+    expect(existsSync(join(kobe.stateDir, 'host')), file).toBe(false)
+  }
+
+  test('with each file emptied in turn, kobe up loses nothing or names the file, and a purge works', {
+    timeout: 900_000,
+  }, async () => {
+    const ofStop = filesOf('stopped')
+    // What an empty write-ahead log loses is the subject of the tests above.
+    const ofCrash = filesOf('crashed').filter((file) => !ofStop.includes(file) && !/-wal$|^compile-cache/.test(file))
+    expect(ofCrash).toContain('host/ready.json')
+    const refused: string[] = []
+    for (const file of [...ofStop, ...ofCrash]) {
+      const damage = (): void => {
+        restore(ofStop.includes(file) ? 'stopped' : 'crashed')
+        truncateSync(join(kobe.stateDir, file))
+      }
+      damage()
+      const { code, stderr } = await kobe.cli('up', '--detach')
+      expect(stderr, file).not.toContain('a bug in Kobe')
+      if (code === 0) await expectNothingLost(file)
+      else {
+        expect(stderr, file).toMatch(new RegExp(`${file}[^]*(restore|remove it)`))
+        refused.push(file)
+      }
+      await expectPurge(file)
+      // A start that has repaired the file hides it from the purge.
+      if (code !== 0 || !stderr.includes(file)) continue
+      damage()
+      await expectPurge(file)
+    }
+    say(`of ${ofStop.length + ofCrash.length} files, kobe up asks for these`, refused.join('\n'))
+    expect(refused.filter((file) => !file.includes(leased))).toEqual([
+      'host/data.sqlite',
+      'settings.json',
+      'tls/ca.crt',
+      'tls/ca.key',
+    ])
+  })
+
+  test('the command in the refusal gives up only the damaged cluster', async () => {
+    restore('stopped')
+    truncateSync(join(kobe.stateDir, 'members', leased, 'member.json'))
+    const { stderr } = await kobe.cli('up', '--detach')
+    execFileSync('sh', ['-c', /rm -r .*/.exec(stderr)![0]])
+    await kobe.cliOk('up', '--detach')
+    await kobe.cliOk('lease', 'ci-small')
+    await expectPurge('member.json')
+  })
+
+  test('a backup of a running cluster with zeroed pages fails, and names its database', async () => {
+    restore('stopped')
+    await kobe.cliOk('up', '--detach')
+    await expectNothingLost('nothing')
+    const database = join(kobe.stateDir, 'members', leased, 'data.sqlite')
+    await using file = await open(database, 'r+')
+    await file.write(Buffer.alloc(6 * 4096), 0, 6 * 4096, 6 * 4096)
+    const failure = { code: 1, stdout: '', stderr: expect.stringContaining(`are damaged: ${database}\n`) }
+    expect(await kobe.cli('backup', 'zeroed.tgz')).toMatchObject(failure)
+    // The advice of that error works.
+    await kobe.cliOk('save', 'ci-small', 'rescued.kobe')
+    await expectPurge('data.sqlite')
   })
 })

@@ -58,7 +58,9 @@ async function stop(
   unrecordedStops: Set<string>,
 ): Promise<RemovalState> {
   const folder = folderOf(control, name)
-  const record = await folder.readRecord()
+  const record = await readRecordOrProblem(folder)
+  // A process whose record is corrupt ends by itself within seconds.
+  if (typeof record === 'string') return (await folder.isServed()) ? { gone: false, remaining: [record] } : removed
   if (record === undefined || record.uid !== uid) return removed
   if (outlivesStops(record)) return removed
   const stopping = record.desired === 'Running' ? { ...record, desired: 'Stopped' as const } : record

@@ -13,6 +13,7 @@ import {
   type SimulationReport,
   UNENFORCED_POLICY,
 } from '../../../api/simulation-report.ts'
+import { codeOf } from '../../../base/error-code.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type {
   ControlPlane,
@@ -39,7 +40,7 @@ import { type ObjectsState, type RunningWorkloads, runWorkloadsOnDemand } from '
 
 export interface MemberServer {
   readonly port: number
-  /** Returns false once the member's folder is gone or its record names another launch. The server must then stop. */
+  /** Returns false once the member's folder is gone, or its record is corrupt or names another launch. The server must then stop. */
   isCurrent(): boolean
   close(): Promise<void>
 }
@@ -88,6 +89,9 @@ function describeDamaged({ resource, key, reason, keptIn }: DamagedObject): stri
   return `${resource} ${key} (${reason}; what can be read of it is in ${keptIn})`
 }
 
+/** The host API server of `kobe up` is launched like a member, but without `simulatedNodes`. */
+const isHost = (record: MemberRecord): boolean => record.simulatedNodes === undefined
+
 async function startWithWorkloads(record: MemberRecord, options: MemberServerOptions) {
   let isClosed = false
   let workloads: RunningWorkloads | undefined
@@ -103,11 +107,10 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
     failOnReferences: record.simulation?.failOnReferences,
     notice: record.version && versionNotice(record.version),
   })
-  // The host API server of `kobe up` is launched like a member, but without `simulatedNodes`. Its objects must never be replaced.
-  const isHost = record.simulatedNodes === undefined
+  // The objects of the host API server must never be replaced.
   const controlPlane = await startControlPlane({
     ...controlPlaneOptions(record, options, () => workloads?.review),
-    ...(!isHost && { onReplace, simulationReport, onNetworkPolicy: policies.onWrite }),
+    ...(!isHost(record) && { onReplace, simulationReport, onNetworkPolicy: policies.onWrite }),
   })
   const isNew = record.awaitsAddons && !record.everReady
   workloads = startWorkloads(options, record, controlPlane, isNew ? 'beingFilled' : 'inUse')
@@ -168,7 +171,8 @@ function controlPlaneOptions(
   const path = join(options.folder, memberFile.data)
   // A member that has been ready must find its database file. It may be in use, and starting with an empty store would
   // silently lose its data.
-  const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const
+  // The host syncs every write, because a lease that it forgot in a power cut would make a used cluster look free.
+  const sqlite = { type: 'sqlite', path, mustExist: record.everReady, durable: isHost(record) } as const
   const loadsCopy = record.copyOf !== undefined && !record.everReady
   const nodes = memberNodes(record.simulatedNodes ?? 0, record.version, record.simulation)
   return omitUndefined({
@@ -210,8 +214,8 @@ function readCurrentRecord(folder: string, launchId: string): MemberRecord | und
     const record = parseMemberRecord(readFileSync(path, 'utf8'), path)
     return record.launch?.id === launchId ? record : undefined
   } catch (error) {
-    if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR'))
-      return undefined
+    // A corrupt record stops the server too, because no launcher can find its process any more.
+    if (['ENOENT', 'ENOTDIR', 'CorruptRecord'].includes(codeOf(error))) return undefined
     throw error
   }
 }

@@ -8,6 +8,7 @@
 import { once } from 'node:events'
 import { readFileSync, rmdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { codeOf } from '../../../base/error-code.ts'
 import { memberFile } from '../records/member-record.ts'
 import { createHostedMembers } from '../shared/hosted-members.ts'
 import { createControlServer } from '../shared/shared-control-server.ts'
@@ -24,7 +25,7 @@ function isCurrent(folder: string, launchId: string): boolean {
   try {
     return parseHostRecord(readFileSync(path, 'utf8'), path).launch.id === launchId
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return false
+    if (['ENOENT', 'CorruptRecord'].includes(codeOf(error))) return false
     throw error
   }
 }

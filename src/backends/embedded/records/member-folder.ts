@@ -3,8 +3,10 @@ import { mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
 import type { Pki } from '../../../embedded-kubernetes/control-plane/index.ts'
+import { isAlive } from '../processes/process-identity.ts'
 import { readTextIfThere, writeFileAtomically, writeFolderAtomically } from './atomic-file.ts'
 import {
+  CorruptRecordError,
   type FailureRecord,
   type MemberRecord,
   memberFile,
@@ -25,6 +27,8 @@ export interface MemberFolder {
   readPki(): Promise<Pki>
   /** Returns the content of `ready.json` if the file was written for this launch. */
   readReady(launchId: string): Promise<ReadyRecord | undefined>
+  /** Returns true if a process has announced in `ready.json` that it serves from this folder, and is still alive. */
+  isServed(): Promise<boolean>
   readFailure(launchId: string): Promise<FailureRecord | undefined>
   /** Returns the last line of the member's log, for use in messages. */
   lastLogLine(): Promise<string | undefined>
@@ -53,6 +57,10 @@ export function openMemberFolder(path: string): MemberFolder {
     },
     readPki: () => readPki(file(memberFile.pki)),
     readReady: (launchId) => readOfLaunch(file(memberFile.ready), parseReadyRecord, launchId),
+    async isServed() {
+      const ready = await readUnlessCorrupt(file(memberFile.ready), parseReadyRecord)
+      return ready !== undefined && (await isAlive(ready.process))
+    },
     readFailure: (launchId) => readOfLaunch(file(memberFile.failure), parseFailureRecord, launchId),
     lastLogLine: () => lastLine(file(memberFile.log)),
     list: () => listIfThere(path),
@@ -70,9 +78,19 @@ async function readOfLaunch<T extends { readonly launch: string }>(
   parse: (text: string, path: string) => T,
   launchId: string,
 ): Promise<T | undefined> {
-  const record = await readParsed(path, parse)
+  const record = await readUnlessCorrupt(path, parse)
   return record?.launch === launchId ? record : undefined
 }
+
+/**
+ * Reads a file in which a process describes itself, and treats a corrupt one as missing. Such a file is not synced, so a
+ * power cut can leave it empty, and the next start writes it anew.
+ */
+export const readUnlessCorrupt = <T>(path: string, parse: (text: string, path: string) => T): Promise<T | undefined> =>
+  readParsed(path, parse).catch((error: unknown) => {
+    if (error instanceof CorruptRecordError) return undefined
+    throw error
+  })
 
 function pkiFiles(pki: Pki): Record<string, string> {
   return Object.fromEntries(pkiNames().map((name) => [pkiFile[name], pki[name]]))

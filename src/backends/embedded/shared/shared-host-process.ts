@@ -10,7 +10,8 @@ import { createKeyedQueue } from '../../../base/keyed-queue.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { DetachedProcesses } from '../processes/detached-process.ts'
 import { findByArgument, isAlive, type ProcessIdentity } from '../processes/process-identity.ts'
-import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
+import { writeFileAtomically } from '../records/atomic-file.ts'
+import { readUnlessCorrupt } from '../records/member-folder.ts'
 import { type HostRecord, hostFile, parseHostRecord } from './shared-protocol.ts'
 
 export interface HostProcess {
@@ -76,11 +77,8 @@ export function createHostProcess({ sharedDir, processes, onExit, clock }: HostP
   }
 }
 
-async function readHostRecord(sharedDir: string): Promise<HostRecord | undefined> {
-  const path = join(sharedDir, hostFile.record)
-  const text = await readTextIfThere(path)
-  return text === undefined ? undefined : parseHostRecord(text, path)
-}
+const readHostRecord = (sharedDir: string): Promise<HostRecord | undefined> =>
+  readUnlessCorrupt(join(sharedDir, hostFile.record), parseHostRecord)
 
 /**
  * Returns the shared process if it is alive. It also finds a process whose PID was never recorded, because the launcher

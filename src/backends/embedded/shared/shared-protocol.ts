@@ -6,6 +6,7 @@
  * - `POST /stop` takes a MemberRequest. It returns 200 once that launch is no longer running.
  * - `GET /members` returns HostedMembers.
  */
+import { parseJson } from '../../../base/parse-json.ts'
 import { CorruptRecordError, type Launch } from '../records/member-record.ts'
 export interface MemberRequest {
   /** The member's folder. */
@@ -41,7 +42,7 @@ export interface HostRecord {
 }
 
 export function parseHostRecord(text: string, path: string): HostRecord {
-  const value: unknown = JSON.parse(text)
+  const value: unknown = parseJson(text)
   const isHost = typeof value === 'object' && value !== null && 'launch' in value && 'socket' in value
   if (!isHost || typeof value.socket !== 'string' || typeof value.launch !== 'object')
     throw new CorruptRecordError(`${path} is not a record of this version: remove it`)

@@ -30,6 +30,14 @@ import type { CommandContext } from '../../define-command.ts'
 import { listenError } from '../../host/listen-error.ts'
 import { requireEmbeddedHost, requireSameGivenHost } from '../../host/same-host.ts'
 import { prepareContainers } from '../../local-kobe/containers.ts'
+import { damageNotes, requireIntactAuthority, settleDamagedMembers } from '../../local-kobe/damaged-state.ts'
+import {
+  diskAttention,
+  diskFullError,
+  freeBytes,
+  requireSpaceToStart,
+  watchDiskSpace,
+} from '../../local-kobe/disk-space.ts'
 import { keepLeasesAfterLoss, settleExpiredLeases } from '../../local-kobe/held-leases.ts'
 import {
   hasNewLoss,
@@ -45,7 +53,6 @@ import { readSettings, type UpSettings } from '../../local-kobe/settings.ts'
 import { printingSetupWarnings } from '../../local-kobe/setup-warnings.ts'
 import { servingFlags, type UpContext, type UpOptions } from '../../local-kobe/up-options.ts'
 import { type OnStop, withStops } from '../../local-kobe/with-stops.ts'
-import { BYTES_TO_START, diskAttention, diskFullError, freeBytes, watchDiskSpace } from './disk-space.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
 import { choosePorts } from './ports.ts'
 import { seedAndServe } from './serve.ts'
@@ -60,8 +67,7 @@ export async function runUp(options: UpOptions, given: CommandContext): Promise<
   const context = { ...given, output: { ...given.output, note } }
   const containers = options.containers && (await prepareContainers(context, options))
   const dir = openStateDir(options.stateDir)
-  const tooFull = diskFullError(dir.path, BYTES_TO_START)
-  if (tooFull !== undefined) throw tooFull
+  requireSpaceToStart(dir.path)
   const notIgnored = gitWarning(dir)
   if (notIgnored !== undefined) context.output.note(`kobe: ${notIgnored}`)
   // Wraps a step so that its error is reported as a full disk if the disk is full. The space is checked right when the
@@ -104,7 +110,8 @@ async function startParts(
   )
 
   const settings = readSettings(dir.settingsFile)
-  await requireEmbeddedHost(given, settings)
+  requireEmbeddedHost(given, settings)
+  requireIntactAuthority(dir)
   noteDroppedFlags(given, settings)
 
   const { log: fileLog, flush } = createOperatorLog(options.logLevel, dir.operatorLog)
@@ -127,8 +134,7 @@ async function startParts(
     if (options.memory) await removeContainersOf(dir.path).then(() => removeStateDir(dir))
     flush()
   })
-  if (host.damaged.length > 0) output.note(damageNote(host.damaged, dir.hostKubeconfig))
-  if (host.lostWrites !== undefined) output.note(host.lostWrites)
+  for (const note of damageNotes(host, dir.hostKubeconfig)) output.note(note)
 
   const client = createKubeClient({ kubeconfig: host.kubeconfig, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
   onStop(() => client.close())
@@ -144,6 +150,8 @@ async function startParts(
   })
   onStop(backends.close)
   await requireSameGivenHost(given, backends)
+  const replaced = await settleDamagedMembers(client, dir, namespace)
+  if (replaced.length > 0) output.note(replaced)
   const lostWrites = watchForLostWrites(dir, onStop)
   // The members are left running if the start was refused above, or if the host has lost writes, because members that
   // run in memory would lose their data.
@@ -215,17 +223,11 @@ function noteDroppedFlags(
 }
 
 /** Returns true if the folder has a CA or a serving certificate. State from Kobe's first release has only the serving certificate. */
-const hasCertificates = (dir: string): boolean => [CA_FILE, 'serving.crt'].some((name) => existsSync(join(dir, name)))
+function hasCertificates(dir: string): boolean {
+  const has = (name: string): boolean => existsSync(join(dir, name))
+  return has(CA_FILE) || (has('serving.crt') && !has('ca.key'))
+}
 
 const newCaNote = (dir: string): string =>
   `Kobe has run here before, but ${dir} has no CA, so it creates a new one. Existing kubeconfigs and clients do not trust it. ` +
   `Stop Kobe and restore that folder from a backup, or fetch the kubeconfigs again and give clients the new ${CA_FILE}.`
-
-function damageNote(damaged: readonly string[], kubeconfig: string): string[] {
-  return [
-    'The storage of the host API is damaged. These objects were set aside:',
-    ...damaged.map((object) => `  ${object}`),
-    'Everything else is available, and the clusters of these objects are kept. To restore an object, create it again from a backup.',
-    `To discard it and its clusters: kubectl --kubeconfig ${kubeconfig} delete <kind> <name> -n <namespace>`,
-  ]
-}
