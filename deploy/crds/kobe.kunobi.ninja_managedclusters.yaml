@@ -651,7 +651,7 @@ spec:
                             maxLength: 256
                             type: string
                           rootDiskSizeGB:
-                            description: Size of the root disk in GB. Disks grow and never shrink.
+                            description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                             format: int32
                             minimum: 1
                             maximum: 2147483647
@@ -1681,7 +1681,7 @@ spec:
                                 maxLength: 256
                                 type: string
                               rootDiskSizeGB:
-                                description: Size of the root disk in GB. Disks grow and never shrink.
+                                description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                                 format: int32
                                 minimum: 1
                                 maximum: 2147483647
@@ -1743,7 +1743,7 @@ spec:
                               maxLength: 256
                               type: string
                             rootDiskSizeGB:
-                              description: Size of the root disk in GB. Disks grow and never shrink.
+                              description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                               format: int32
                               minimum: 1
                               maximum: 2147483647
@@ -1944,7 +1944,7 @@ spec:
                                     maxLength: 256
                                     type: string
                                   rootDiskSizeGB:
-                                    description: Size of the root disk in GB. Disks grow and never shrink.
+                                    description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                                     format: int32
                                     minimum: 1
                                     maximum: 2147483647
@@ -2863,7 +2863,7 @@ spec:
                             maxLength: 256
                             type: string
                           rootDiskSizeGB:
-                            description: Size of the root disk in GB. Disks grow and never shrink.
+                            description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                             format: int32
                             minimum: 1
                             maximum: 2147483647

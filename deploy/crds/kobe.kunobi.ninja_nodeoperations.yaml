@@ -875,7 +875,7 @@ spec:
                             maxLength: 255
                             type: string
                           rootDiskSizeGB:
-                            description: The size of the root disk. Absent if a disk has already grown, because none can shrink.
+                            description: The size of the smallest root disk. Disks that have grown keep their size.
                             format: int32
                             minimum: 0
                             maximum: 2147483647

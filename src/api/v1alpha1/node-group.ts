@@ -46,7 +46,9 @@ export const NodeSettingsSchema = object(
   'Desired settings for every node in the group. Omitted settings are unchanged.',
   {
     offering: optional(name("Machine size, in the provider's terms.", { maxLength: 256 })),
-    rootDiskSizeGB: optional(count('Size of the root disk in GB. Disks grow and never shrink.', { minimum: 1 })),
+    rootDiskSizeGB: optional(
+      count('Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.', { minimum: 1 }),
+    ),
     affinityGroups: optional(
       list(
         "The complete list of the machine's affinity groups, which control its placement on hosts. Do not list CloudStack groups of type ExplicitDedication, because Kobe always keeps them.",

@@ -21,6 +21,8 @@ export const NodeReason = {
   RegisteredTwice: 'RegisteredTwice',
   /** The settings in the spec changed after the rollout started. The rollout continues with the earlier settings. */
   SettingsChanged: 'SettingsChanged',
+  /** Some nodes keep a root disk that is larger than their group's setting, because a disk cannot shrink. */
+  DiskStaysLarger: 'DiskStaysLarger',
   /** The operation has locked the cluster, and waits for its requester to store the new settings in the ManagedCluster. */
   StoringSettings: 'StoringSettings',
   /** The operation ignores a safety rule, because its `spec.overrides` asks for that. */

@@ -21,9 +21,7 @@ export const HoldSchema = object('Set while the operation takes no further node 
 const FormerSettingsSchema = object('The settings of one group. Those that need no change are absent.', {
   group: name('Name of the group.', { maxLength: 63 }),
   offering: optional(text('The machine size.', { maxLength: 255 })),
-  rootDiskSizeGB: optional(
-    count('The size of the root disk. Absent if a disk has already grown, because none can shrink.'),
-  ),
+  rootDiskSizeGB: optional(count('The size of the smallest root disk. Disks that have grown keep their size.')),
   affinityGroups: optional(
     list('The affinity groups.', text('Name of a group.', { maxLength: 255 }), { maxItems: 64 }),
   ),

@@ -6600,7 +6600,7 @@ export interface Operations {
            */
           offering?: string
           /**
-           * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+           * The size of the smallest root disk. Disks that have grown keep their size.
            */
           rootDiskSizeGB?: number
           /**
@@ -8288,7 +8288,7 @@ export interface Operations {
              */
             offering?: string
             /**
-             * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+             * The size of the smallest root disk. Disks that have grown keep their size.
              */
             rootDiskSizeGB?: number
             /**
@@ -9081,7 +9081,7 @@ export interface Operations {
            */
           offering?: string
           /**
-           * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+           * The size of the smallest root disk. Disks that have grown keep their size.
            */
           rootDiskSizeGB?: number
           /**
@@ -9674,7 +9674,7 @@ export interface Operations {
            */
           offering?: string
           /**
-           * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+           * The size of the smallest root disk. Disks that have grown keep their size.
            */
           rootDiskSizeGB?: number
           /**
@@ -10265,7 +10265,7 @@ export interface Operations {
              */
             offering?: string
             /**
-             * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+             * The size of the smallest root disk. Disks that have grown keep their size.
              */
             rootDiskSizeGB?: number
             /**
@@ -10884,7 +10884,7 @@ export interface Operations {
              */
             offering?: string
             /**
-             * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+             * The size of the smallest root disk. Disks that have grown keep their size.
              */
             rootDiskSizeGB?: number
             /**
@@ -11613,7 +11613,7 @@ export interface Operations {
            */
           offering?: string
           /**
-           * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+           * The size of the smallest root disk. Disks that have grown keep their size.
            */
           rootDiskSizeGB?: number
           /**
@@ -13368,7 +13368,7 @@ export interface Operations {
              */
             offering?: string
             /**
-             * The size of the root disk. Absent if a disk has already grown, because none can shrink.
+             * The size of the smallest root disk. Disks that have grown keep their size.
              */
             rootDiskSizeGB?: number
             /**

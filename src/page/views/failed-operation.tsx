@@ -131,6 +131,9 @@ const GoBackDialog = ({ operation: { cluster }, former }: { operation: Operation
     title={`Return ${cluster} to its former settings?`}
     confirm={GO_BACK}
   >
-    <p>Kobe stores the settings that the unchanged nodes still have, and rolls the changed nodes back to them.</p>
+    <p>
+      Kobe stores the settings that the unchanged nodes still have, and rolls the changed nodes back to them. A disk
+      that has grown keeps its size.
+    </p>
   </PlannedRollout>
 )

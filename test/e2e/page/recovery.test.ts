@@ -174,6 +174,22 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     expect((await stage.api.call('getStatus', {})).attention ?? []).toEqual([])
   })
 
+  test('takes back a larger disk without growing another, and names the nodes that keep theirs', async () => {
+    await tab.press('Roll nodes')
+    await tab.answer({ Offering: 'large', 'Root disk': '50' }, 'Show the plan')
+    await tab.answer({}, 'Start the rollout')
+    await tab.see('or choose Go back')
+    await tab.see('previous settings but the new root disk of 50 GB')
+    expect((await operations())[0]?.remedy).toContain('--offering small --root-disk 20')
+    await tab.press('Go back')
+    await inDialog('No node would change')
+    await inDialog(/worker-\d, worker-\d cannot go back to a root disk of 20 GB/i)
+    await tab.answer({}, 'Go back')
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Roll nodes'])
+    await until('the way back has succeeded', async () => (await operations())[0]?.phase === 'Succeeded')
+    expect((await operations())[0]?.message).toMatch(/every node was up to date/i)
+  })
+
   test('shows the Kubernetes version before and after an upgrade, and the revision of each member', async () => {
     await stage.pool('ci', 2, { cluster: { version: 'v1.36.3' } })
     await tab.go('pools/ci')

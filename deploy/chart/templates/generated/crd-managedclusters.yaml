@@ -659,7 +659,7 @@ spec:
                             maxLength: 256
                             type: string
                           rootDiskSizeGB:
-                            description: Size of the root disk in GB. Disks grow and never shrink.
+                            description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                             format: int32
                             minimum: 1
                             maximum: 2147483647
@@ -1689,7 +1689,7 @@ spec:
                                 maxLength: 256
                                 type: string
                               rootDiskSizeGB:
-                                description: Size of the root disk in GB. Disks grow and never shrink.
+                                description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                                 format: int32
                                 minimum: 1
                                 maximum: 2147483647
@@ -1751,7 +1751,7 @@ spec:
                               maxLength: 256
                               type: string
                             rootDiskSizeGB:
-                              description: Size of the root disk in GB. Disks grow and never shrink.
+                              description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                               format: int32
                               minimum: 1
                               maximum: 2147483647
@@ -1952,7 +1952,7 @@ spec:
                                     maxLength: 256
                                     type: string
                                   rootDiskSizeGB:
-                                    description: Size of the root disk in GB. Disks grow and never shrink.
+                                    description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                                     format: int32
                                     minimum: 1
                                     maximum: 2147483647
@@ -2871,7 +2871,7 @@ spec:
                             maxLength: 256
                             type: string
                           rootDiskSizeGB:
-                            description: Size of the root disk in GB. Disks grow and never shrink.
+                            description: Size of the root disk in GB. Smaller disks grow to it, and no disk shrinks.
                             format: int32
                             minimum: 1
                             maximum: 2147483647

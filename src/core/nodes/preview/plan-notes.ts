@@ -17,8 +17,9 @@ import type { PlannedBatch } from '../state/cluster-insight.ts'
 import { hooksOf } from '../state/hooks.ts'
 import { describeInheritance } from '../state/inheritance.ts'
 import { describeLedger } from '../state/ledger.ts'
-import { describeUnreported, settingsDrift } from '../state/out-of-date.ts'
+import { describeUnreported, largerDisk, settingsDrift } from '../state/out-of-date.ts'
 import { overrideNotes } from '../state/overrides.ts'
+import { named } from '../state/problem.ts'
 import { isRunning, isStopped, type RunFacts, wantedOf } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../state/step.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
@@ -31,6 +32,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...freezesOf(facts).map(({ reason }) =>
       note(NodeReason.Frozen, `nothing starts while frozen: ${reason}`, 'Warning'),
     ),
+    ...largerDiskNotes(facts),
     ...overrideNotes(facts.observed),
     ...skippedMinorNotes(facts.observed),
     ...controlPlaneNotes(facts),
@@ -81,6 +83,16 @@ function controlPlaneNotes({ observed }: RunFacts): Note[] {
   return ownedBy === undefined || controlPlaneSkipped === undefined
     ? []
     : [note(NodeReason.Unsupported, controlPlaneSkipped)]
+}
+
+/** Names the nodes that cannot return to their group's disk size. A replacement gets a new disk, so it needs no such note. */
+function largerDiskNotes({ profile, spec, byGroup }: RunFacts): Note[] {
+  if (!profile.rollsGroups || profile.launchesMachines) return []
+  return spec.nodeGroups.flatMap(({ name, settings }) => {
+    const larger = (byGroup.get(name) ?? []).filter(({ machine }) => largerDisk(machine, settings) !== undefined)
+    const message = `${named(larger)} cannot go back to a root disk of ${settings.rootDiskSizeGB} GB, because a disk cannot shrink; only a replacement gets that size`
+    return larger.length === 0 ? [] : [note(NodeReason.DiskStaysLarger, message, 'Warning')]
+  })
 }
 
 function unreportedNotes({ observed, spec }: RunFacts): Note[] {

@@ -3,20 +3,33 @@
 import type { FormerSettings } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { MachineFacts, Settings } from '../provider-facts.ts'
-import { outOfDate } from '../state/out-of-date.ts'
+import { outOfDate, sameSet } from '../state/out-of-date.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
-/** Returns the value that all machines without the wanted one have. If they differ, no single value is the former one. */
-function formerValue<Field extends keyof Settings>(
-  machines: readonly MachineFacts[],
-  wanted: Settings,
-  field: Field,
-): Settings[Field] | undefined {
-  const unchanged = machines.filter((machine) => outOfDate(machine, { [field]: wanted[field] }).length > 0)
-  const value = unchanged[0]?.settings[field]
-  const isShared = unchanged.every(({ settings }) => String(settings[field]) === String(value))
-  const hasGrown = field === 'rootDiskSizeGB' && unchanged.length < machines.length
-  return isShared && !hasGrown ? value : undefined
+type Former = Omit<FormerSettings, 'group'>
+
+/**
+ * Returns the settings under which no unchanged machine has to change. There are none if those machines differ in their
+ * offering or affinity groups: the failed value would stay stored, and going back would apply it to them.
+ * @internal
+ */
+export function formerOf(machines: readonly MachineFacts[], wanted: Settings): Former | undefined {
+  const valuesOf = <Field extends keyof Former>(field: Field): NonNullable<Settings[Field]>[] =>
+    machines
+      .filter((machine) => outOfDate(machine, { [field]: wanted[field] }).length > 0)
+      .flatMap(({ settings }) => (settings[field] === undefined ? [] : [settings[field]]))
+  const offerings = valuesOf('offering')
+  const affinities = valuesOf('affinityGroups')
+  const disks = valuesOf('rootDiskSizeGB')
+  if (new Set(offerings).size > 1 || affinities.some((groups) => !sameSet(groups, affinities[0] ?? [])))
+    return undefined
+  const former = omitUndefined<Former>({
+    offering: offerings[0],
+    // A larger disk meets a smaller size, so the smallest one makes no disk grow.
+    rootDiskSizeGB: disks.length === 0 ? undefined : Math.min(...disks),
+    affinityGroups: affinities[0]?.slice(),
+  })
+  return Object.keys(former).length === 0 ? undefined : former
 }
 
 export function formerSettings({ observed, spec, profile, entries, byGroup }: RunFacts): FormerSettings[] {
@@ -24,12 +37,8 @@ export function formerSettings({ observed, spec, profile, entries, byGroup }: Ru
   const worked = new Set(observed.members.filter(({ name }) => entries.has(name)).map(({ group }) => group))
   return spec.nodeGroups.flatMap(({ name: group, settings: wanted }) => {
     const machines = (byGroup.get(group) ?? []).flatMap(({ machine }) => machine ?? [])
-    const former = omitUndefined<Omit<FormerSettings, 'group'>>({
-      offering: formerValue(machines, wanted, 'offering'),
-      rootDiskSizeGB: formerValue(machines, wanted, 'rootDiskSizeGB'),
-      affinityGroups: formerValue(machines, wanted, 'affinityGroups')?.slice(),
-    })
+    const former = formerOf(machines, wanted)
     const isConcerned = worked.size === 0 || worked.has(group)
-    return isConcerned && Object.keys(former).length > 0 ? { group, ...former } : []
+    return isConcerned && former !== undefined ? { group, ...former } : []
   })
 }

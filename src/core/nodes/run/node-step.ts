@@ -183,13 +183,24 @@ export function awaitHealth(
   return { step: 'Verifying', waits: 'etcd is not healthy yet' }
 }
 
+/** Names the disk that a restored machine keeps, if it has the wanted size while others of its group are still smaller. */
+function grownDisk(facts: RunFacts, { group, machine }: ClusterNode): string {
+  const size = machine?.settings.rootDiskSizeGB
+  if (size === undefined || size !== facts.wanted.get(group)?.rootDiskSizeGB) return ''
+  const hasGrown = facts.byGroup.get(group)?.some((other) => (other.machine?.settings.rootDiskSizeGB ?? size) < size)
+  return hasGrown ? ` but the new root disk of ${size} GB` : ''
+}
+
 function verify(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep {
   // An etcd member that an earlier run left stopped is not waited for, because two such members are brought back one after the other.
   const waiting = awaitHealth(facts, member, (other) => isStopped(other) && isLeftover(facts, other))
   if (waiting !== undefined) return waiting
   if (entry.restoring) {
     const cause = entry.restoreCause ?? 'it could not start with the new ones'
-    return failStep(NodeReason.Restored, `running with its previous settings, because ${cause}`)
+    return failStep(
+      NodeReason.Restored,
+      `running with its previous settings${grownDisk(facts, member)}, because ${cause}`,
+    )
   }
   if (differs(facts, member))
     return failStep(

@@ -40,6 +40,11 @@ describe('what a restart changes', () => {
     expect(changesOf(machine(has), { offering: 'v2', image: 'i2' })).toEqual({ offering: 'v2' })
   })
 
+  it('a disk that is larger than wanted keeps its size', () => {
+    const grown = machine({ ...has, rootDiskSizeGB: 50 })
+    expect(changesOf(grown, { offering: 'v2', rootDiskSizeGB: 20 })).toEqual({ offering: 'v2', rootDiskSizeGB: 50 })
+  })
+
   it('nothing, when nothing differs', () => {
     expect(changesOf(machine(has), { offering: 'v1', image: 'i2' })).toEqual({})
   })

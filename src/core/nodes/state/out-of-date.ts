@@ -113,10 +113,21 @@ export function sameSet(left: readonly string[], right: readonly string[]): bool
   return left.length === both.size && left.every((group) => both.has(group))
 }
 
-/** Returns all wanted settings except the image if any of them differs, and none otherwise. */
+/**
+ * Returns all wanted settings except the image if any of them differs, and none otherwise. A disk that is larger than
+ * wanted keeps its size, because a provider refuses the whole change if it would shrink a disk.
+ */
 export function changesOf(machine: MachineFacts, wanted: Settings): Settings {
   const { image: _never, ...settings } = wanted
-  return outOfDate(machine, wanted).length === 0 ? {} : settings
+  if (outOfDate(machine, wanted).length === 0) return {}
+  const rootDiskSizeGB = largerDisk(machine, wanted)
+  return rootDiskSizeGB === undefined ? settings : { ...settings, rootDiskSizeGB }
+}
+
+/** Returns the size of the machine's root disk in GB if it is larger than wanted. */
+export function largerDisk(machine: MachineFacts | undefined, wanted: Settings): number | undefined {
+  const size = machine?.settings.rootDiskSizeGB ?? 0
+  return size > (wanted.rootDiskSizeGB ?? Number.POSITIVE_INFINITY) ? size : undefined
 }
 
 /**

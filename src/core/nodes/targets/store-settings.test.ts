@@ -77,6 +77,16 @@ describe('disks', () => {
     expect(refusals({ settings: { rootDiskSizeGB: 30 } })).toEqual([])
   })
 
+  it('the size of the smallest disk is accepted beside larger ones, because it changes none', () => {
+    const members = [20, 50].map((rootDiskSizeGB) => {
+      const { machine, ...member } = aMember(`w${rootDiskSizeGB}`, upToDate)
+      return { ...member, machine: { ...machine!, settings: { ...machine!.settings, rootDiskSizeGB } } }
+    })
+    const problems = [{ field: 'rootDiskSizeGB' as const, message: 'disks never shrink', onlyForExisting: true }]
+    expect(refusals({ members, problems, settings: { rootDiskSizeGB: 20 } })).toEqual([])
+    expect(refusals({ members, problems, settings: { rootDiskSizeGB: 30 } })).toHaveLength(1)
+  })
+
   it('a disk of fixed size is refused for nodes that exist only', () => {
     const message = 'the disk offering has a fixed size'
     const problem = { field: 'rootDiskSizeGB' as const, message, onlyForExisting: true }

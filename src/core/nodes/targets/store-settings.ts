@@ -10,7 +10,7 @@ import type { ClusterFacts, ClusterNode, ManagedClusterObserved } from '../model
 import type { ProviderProblems, Settings } from '../provider-facts.ts'
 import type { SettingsChanges } from '../state/cluster-insight.ts'
 import { lockOf, stateOf } from '../state/held-cluster.ts'
-import { outOfDate, RESTART_SETTINGS, sameSet } from '../state/out-of-date.ts'
+import { largerDisk, outOfDate, RESTART_SETTINGS, sameSet } from '../state/out-of-date.ts'
 import type { Problem } from '../state/problem.ts'
 import { countByType, isStopped } from '../state/run-facts.ts'
 
@@ -156,6 +156,8 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
     const larger = request.rollout ? shrunk(group, members) : undefined
     if (larger === undefined) return []
     const size = group.settings.rootDiskSizeGB
+    // The size of the smallest disk changes no disk. It is the way back after a rollout has grown only some of them.
+    if (size === Math.min(...members.flatMap(({ machine }) => machine?.settings.rootDiskSizeGB ?? []))) return []
     const has = larger.machine?.settings.rootDiskSizeGB
     const message = `the disk of ${larger.name} has ${has} GB and cannot shrink to ${size} GB: want ${has} GB or more`
     return [violation(message, 'rootDiskSizeGB')]
@@ -184,9 +186,7 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
 
 /** Returns the first node whose disk would have to shrink. */
 function shrunk({ settings }: NodeGroup, members: readonly ClusterNode[]): ClusterNode | undefined {
-  const { rootDiskSizeGB: size } = settings
-  if (size === undefined) return undefined
-  return members.find(({ machine }) => (machine?.settings.rootDiskSizeGB ?? 0) > size)
+  return members.find(({ machine }) => largerDisk(machine, settings) !== undefined)
 }
 
 function isChanged({ machine }: ClusterNode, wanted: NodeSettings, field: keyof Settings): boolean {
