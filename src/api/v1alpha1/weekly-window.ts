@@ -12,7 +12,11 @@ export const WINDOW_FIELDS = {
   ),
   start: text('Opening time, `HH:MM`.', TIME_OF_DAY),
   end: text('Closing time, `HH:MM`. If it is not after `start`, the window closes on the next day.', TIME_OF_DAY),
-  timeZone: optional(name('IANA time zone, such as `Europe/Berlin`. Default: UTC.', { maxLength: 64 })),
+  timeZone: optional(
+    name('IANA time zone, such as `Europe/Berlin`, and not an abbreviation such as `BST`. Default: UTC.', {
+      maxLength: 64,
+    }),
+  ),
 }
 
 export type WeeklyWindow = Static<TObject<typeof WINDOW_FIELDS>>

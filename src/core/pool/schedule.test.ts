@@ -40,6 +40,12 @@ describe('a schedule', () => {
     )
   })
 
+  test.each(['BST', 'ist', 'PST'])('does not take the abbreviation %s for a time zone', (zone) => {
+    const status = statusOf({ size: 2, schedule: [noon(9, zone), noon(3, 'UTC'), noon(4, 'GMT')] })
+    expect(status.schedule?.size).toBe(4)
+    expect(noticeOf(status)).toContain(`its time zone ${zone} is unknown`)
+  })
+
   test('with an unknown time zone gets a warning from a diff, which does not promise the window', () => {
     const { notes, warnings } = previewEdit(
       observed({ size: 2 }),

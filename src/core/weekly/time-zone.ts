@@ -1,4 +1,5 @@
 /** Looks up the UTC offsets of IANA time zones in the runtime's time zone database. */
+import { canonicalZone } from '../../base/canonical-zone.ts'
 import { DAY_MS } from '../../base/day.ts'
 
 /** A period of time in epoch milliseconds. `end` is exclusive. */
@@ -14,15 +15,7 @@ interface OffsetInterval extends Interval {
 
 const offsetFormat = (timeZone: string) => new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' })
 
-export function isTimeZone(timeZone: string): boolean {
-  try {
-    offsetFormat(timeZone)
-    return true
-  } catch (error) {
-    if (error instanceof RangeError) return false
-    throw error
-  }
-}
+export const isTimeZone = (timeZone: string): boolean => canonicalZone(timeZone) !== undefined
 
 /** Formats an instant in a time zone, for example as `Sun 02:30 in Europe/Berlin`. */
 export function localTime(timeZone: string, instant: number): string {

@@ -1364,7 +1364,7 @@ spec:
                             maxLength: 5
                             type: string
                           timeZone:
-                            description: "IANA time zone, such as `Europe/Berlin`. Default: UTC."
+                            description: "IANA time zone, such as `Europe/Berlin`, and not an abbreviation such as `BST`. Default: UTC."
                             minLength: 1
                             maxLength: 64
                             type: string

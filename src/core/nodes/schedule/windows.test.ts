@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { isOpenOnWallClock } from '../../../../test/support/checks/wall-clock.ts'
+import { aManagedCluster } from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
 import type { WeeklyWindow } from '../../../api/v1alpha1/weekly-window.ts'
-import { describeOpening, earliestStart } from './windows.ts'
+import { describeOpening, earliestStart, windowHold } from './windows.ts'
 
 const MINUTE = 60_000
 
@@ -92,6 +93,11 @@ test('adjacent windows in different time zones form one', () => {
   const windows = [berlin('10:00', '10:20'), { start: '09:20', end: '09:40' }]
   expect(next({ windows }, '2027-01-01')).toBe('2027-01-03T09:00:00Z')
   expect(next({ windows }, '2027-01-01', 40)).toBe('never')
+})
+
+test('an abbreviation in place of a time zone opens no window', () => {
+  const cluster = aManagedCluster({ policy: { windows: [{ start: '00:00', end: '00:00', timeZone: 'BST' }] } })
+  expect(windowHold(cluster, Date.parse('2027-01-01'))).toMatchObject({ reason: 'PolicyInvalid' })
 })
 
 test('equal start and end mean 24 hours', () => {

@@ -55,12 +55,3 @@ function boundsFault(bounds: readonly string[], { min, max, names = [] }: CronFi
   if (high > max) return `end of range (${high}) above maximum (${max})`
   return low > high ? `beginning of range (${low}) beyond end of range (${high})` : undefined
 }
-
-/** Returns the canonical name of a time zone, or undefined if Intl does not know the zone. */
-export function canonicalZone(timeZone: string): string | undefined {
-  try {
-    return Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
-  } catch {
-    return undefined
-  }
-}

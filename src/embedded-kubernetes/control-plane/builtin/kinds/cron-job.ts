@@ -1,7 +1,8 @@
 /** Defaults and validates CronJobs [k8s batch/v1]. */
 
+import { canonicalZone } from '../../../../base/canonical-zone.ts'
 import type { Strategy } from '../../registry/resource-definition.ts'
-import { canonicalZone, scheduleFault } from '../cron-schedule.ts'
+import { scheduleFault } from '../cron-schedule.ts'
 import { ensureFields, setDefault } from '../fields.ts'
 import type { Field } from '../validation/field.ts'
 import { matching } from '../validation/syntax.ts'
