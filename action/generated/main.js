@@ -207,7 +207,55 @@ function codeOf(error) {
 	if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0]);
 	return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
 }
+var init_error_code = __esmMin((() => {}));
+// src/base/size-limits.ts
+var MIB, MAX_FILE_BYTES, overTheLimit;
+var init_size_limits = __esmMin((() => {
+	MIB = 1 << 20;
+	MAX_FILE_BYTES = 16 * MIB;
+	overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
+}));
+// src/net/bounded-read.ts
+function readBoundedFile(file, maxBytes = MAX_FILE_BYTES) {
+	const descriptor = typeof file === "number" ? file : openSync(file, "r");
+	try {
+		const chunk = Buffer.alloc(CHUNK_BYTES);
+		const parts = [];
+		for (let size = 0; size <= maxBytes;) {
+			const count = readSync(descriptor, chunk);
+			if (count === 0) return Buffer.concat(parts);
+			parts.push(Buffer.from(chunk.subarray(0, count)));
+			size += count;
+		}
+		throw tooLarge$1(typeof file === "number" ? "the input" : file, maxBytes);
+	} finally {
+		if (descriptor !== file) closeSync(descriptor);
+	}
+}
+async function* bounded(source, what, maxBytes) {
+	let size = 0;
+	for await (const chunk of source) {
+		size += chunk.length;
+		if (size > maxBytes) throw tooLarge$1(what, maxBytes);
+		yield chunk;
+	}
+}
+async function readBounded(source, what, maxBytes = MAX_FILE_BYTES) {
+	const chunks = [];
+	for await (const chunk of bounded(source, what, maxBytes)) chunks.push(chunk);
+	return Buffer.concat(chunks);
+}
+var CHUNK_BYTES, tooLarge$1, isTooLarge;
+var init_bounded_read = __esmMin((() => {
+	init_error_code();
+	init_size_limits();
+	CHUNK_BYTES = 65536;
+	tooLarge$1 = (what, maxBytes) => Object.assign(new Error(`${what} is ${overTheLimit(maxBytes)}`), { code: "EMSGSIZE" });
+	isTooLarge = (error) => codeOf(error) === "EMSGSIZE";
+}));
 // src/client/make-folder.ts
+init_bounded_read();
+init_error_code();
 function makeFolder(path) {
 	const missing = [];
 	for (let at = resolve(path); !isFolder(at); at = dirname(at)) missing.unshift(at);
@@ -236,6 +284,7 @@ function makeOne(folder) {
 	}
 }
 // src/client/save-file.ts
+init_error_code();
 const WRITE_FIX = "choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME";
 function writing(what, action) {
 	try {
@@ -252,8 +301,9 @@ function writing(what, action) {
 }
 function contentOf(path) {
 	try {
-		return fs.statSync(path).isFile() ? fs.readFileSync(path) : void 0;
+		return fs.statSync(path).isFile() ? readBoundedFile(path) : void 0;
 	} catch (error) {
+		if (isTooLarge(error)) throw new KobeError("config", error.message, { fix: "check that it is the right file" });
 		if (["ENOENT", "ENOTDIR"].includes(codeOf(error))) return void 0;
 		throw error;
 	}
@@ -309,6 +359,7 @@ var system_ca_exports = __exportAll({ systemCertificates: () => systemCertificat
 var BUNDLES, systemCertificates;
 var init_system_ca = __esmMin((() => {
 	init_once();
+	init_bounded_read();
 	BUNDLES = [
 		"/etc/ssl/certs/ca-certificates.crt",
 		"/etc/pki/tls/certs/ca-bundle.crt",
@@ -318,7 +369,7 @@ var init_system_ca = __esmMin((() => {
 		if (typeof tls.getCACertificates === "function") return [...new Set([...tls.getCACertificates(), ...tls.getCACertificates("system")])];
 		const env = processEnv();
 		const files = [env["SSL_CERT_FILE"] || BUNDLES.find(existsSync), env["NODE_EXTRA_CA_CERTS"]];
-		return [...tls.rootCertificates, ...files.flatMap((file) => file && existsSync(file) ? readFileSync(file, "utf8") : [])];
+		return [...tls.rootCertificates, ...files.flatMap((file) => file && existsSync(file) ? readBoundedFile(file).toString() : [])];
 	});
 }));
 // src/net/proxy.ts
@@ -451,6 +502,8 @@ async function openPlain(url, options, proxy) {
 	});
 }
 // src/client/transport.ts
+init_error_code();
+init_bounded_read();
 const ANSWER_TIMEOUT_MS = 9e4;
 const CONNECT_TIMEOUT_MS = 1e4;
 const MAX_ANSWER_BYTES = 67108864;
@@ -518,16 +571,10 @@ async function send(target, request, payload, read) {
 	}
 }
 async function readAnswer(incoming, maxBytes = MAX_ANSWER_BYTES) {
-	const chunks = [];
-	let size = 0;
-	for await (const chunk of incoming) {
-		chunks.push(chunk);
-		size += chunk.length;
-		if (size > maxBytes) throw Object.assign(new Error("the response is too large"), { code: "EMSGSIZE" });
-	}
+	const body = await readBounded(incoming, "the response", maxBytes);
 	return {
 		...headOf(incoming),
-		body: parse(Buffer.concat(chunks).toString("utf8"))
+		body: parse(body.toString("utf8"))
 	};
 }
 async function readPieces(incoming, onText) {
@@ -831,6 +878,7 @@ function backoffMs(failures, options = DEFAULT_BACKOFF) {
 	return random === void 0 ? full : full * (.5 + random() / 2);
 }
 // src/client/retry.ts
+init_error_code();
 const systemClock = {
 	now: () => performance.now(),
 	pause: (ms, options) => setTimeout$1(ms, void 0, options)
@@ -1801,6 +1849,7 @@ function describeWarning({ involvedObject, reason, message }) {
 	return texts(": ", "warning", texts(" ", about["kind"], nameOf(about)), reason, message);
 }
 // src/cli/leases/unpack-diagnostics.ts
+init_error_code();
 function bundleFiles(bundle) {
 	const { resources, logs } = bundle;
 	return withoutClashes([
@@ -1887,6 +1936,7 @@ function writeNew(path, content) {
 const lstatOf = (path) => lstatSync(path, { throwIfNoEntry: false });
 const alreadyThere = (path) => new UserError(`${path} already exists`, { fix: "choose another --output-dir, or overwrite it with --force" });
 // src/cli/commands/with-lease/failure-report.ts
+init_error_code();
 async function reportFailure(lease, dir, say, { stop, told = [] } = {}) {
 	const logLines = dir === void 0 ? void 0 : LIMITS$1.logLines;
 	const start = new Date();
@@ -2098,37 +2148,20 @@ function countLines(text) {
 	for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
 	return count;
 }
-// src/base/size-limits.ts
-const MIB = 1 << 20;
-const MAX_FILE_BYTES = 16 * MIB;
-const overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
 // src/client/user-file.ts
+init_size_limits();
+init_bounded_read();
 function tooLarge(what, maxBytes, fix = "check that it is the right file") {
 	return new KobeError("config", `${what} is ${overTheLimit(maxBytes)}`, { fix });
 }
-const CHUNK_BYTES = 65536;
-function readAtMost(path, maxBytes) {
-	const descriptor = path === void 0 ? 0 : openSync(path, "r");
-	try {
-		const chunk = Buffer.alloc(CHUNK_BYTES);
-		const parts = [];
-		for (let size = 0; size <= maxBytes;) {
-			const count = readSync(descriptor, chunk);
-			if (count === 0) return Buffer.concat(parts);
-			parts.push(Buffer.from(chunk.subarray(0, count)));
-			size += count;
-		}
-		return;
-	} finally {
-		if (path !== void 0) closeSync(descriptor);
-	}
-}
+const STDIN = 0;
 function readUserFile(path, { flag, cwd = ".", maxBytes = MAX_FILE_BYTES } = {}) {
 	const name = [flag, path === "-" ? "stdin" : path].filter(Boolean).join(" ");
 	let bytes;
 	try {
-		bytes = readAtMost(path === "-" ? void 0 : resolve(cwd, path), maxBytes);
+		bytes = readBoundedFile(path === "-" ? STDIN : resolve(cwd, path), maxBytes);
 	} catch (cause) {
+		if (isTooLarge(cause)) throw tooLarge(name, maxBytes);
 		const why = cause instanceof Error ? cause.message : void 0;
 		throw new KobeError("config", `${name} cannot be read`, {
 			why,
@@ -2136,7 +2169,6 @@ function readUserFile(path, { flag, cwd = ".", maxBytes = MAX_FILE_BYTES } = {})
 			cause
 		});
 	}
-	if (bytes === void 0) throw tooLarge(name, maxBytes);
 	const text = decodeText(bytes).text.replace(/\r\n?/g, "\n");
 	if (path !== "-" || text.trim() !== "") return {
 		name,
@@ -2704,6 +2736,7 @@ async function releaseQuietly(api, id) {
 	await releaseLease(api, id).catch(() => void 0);
 }
 // src/client/process-gone.ts
+init_error_code();
 function isProcessGone(pid) {
 	try {
 		return !process.kill(pid, 0);

@@ -23,4 +23,7 @@ export const MAX_UPLOAD_BYTES = 4 * MIB
 /** The maximum size of a file of which only some documents are parsed, such as the output of `helm template`. */
 export const MAX_SEARCHED_BYTES = 256 * MIB
 
+/** The maximum size of a program or a node image that is fetched to disk. A source that never ends would otherwise fill the disk. */
+export const MAX_DOWNLOAD_BYTES = 4096 * MIB
+
 export const overTheLimit = (maxBytes: number): string => `larger than the limit of ${maxBytes / MIB} MiB`

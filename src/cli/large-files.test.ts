@@ -1,7 +1,8 @@
 /** What commands do with files at and above their limits. */
-import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { kubeconfigText } from '../../test/support/fixtures/kubeconfig.ts'
 import { type CliBench, type CliResult, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
 import { NODE, ROOT, run } from '../../test/support/run.ts'
 import { readManifests } from './local-kobe/manifest-file.ts'
@@ -77,6 +78,32 @@ test('stdin has the same limit as a file', async () => {
   const argv = [join(ROOT, 'bin/kobe.js'), 'cluster', 'set', 'prod', '--kubeconfig', '-']
   const { stderr } = await run(NODE, argv, { env, input: 'x'.repeat(4 * MIB + 1) })
   expect(stderr).toContain('--kubeconfig stdin is larger than the limit of 4 MiB')
+})
+
+const CHECK = 'kobe node check --kubeconfig'
+
+/** The input has 1 GiB, and the process may allocate less, so a command that reads all of it fails in another way. */
+test.runIf(process.platform === 'linux').each<[string, string, object?, object?]>([
+  ['a kubeconfig from a pipe', `head -c 1G /dev/zero | ${CHECK} /dev/stdin`],
+  ['the CA of a kubeconfig', `${CHECK} config`, {}, { 'certificate-authority': 'huge' }],
+  ['a token file', `${CHECK} config`, { tokenFile: 'huge' }],
+  [
+    "a credential plugin's output",
+    `${CHECK} config`,
+    { exec: { apiVersion: 'client.authentication.k8s.io/v1', command: 'cat', args: ['huge'] } },
+  ],
+  ['the kubeconfig to which a lease is added', 'kobe wait lease lease-1 --kubeconfig huge'],
+])('%s is cut off at its limit', async (_, command, user, cluster) => {
+  const kubeconfig = kubeconfigText(bench.server.url.replace('http:', 'https:'), user, cluster)
+  writeFileSync(join(bench.dir, 'config'), kubeconfig)
+  writeFileSync(join(bench.dir, 'huge'), '')
+  truncateSync(join(bench.dir, 'huge'), 1024 * MIB)
+  bench.answers['GET /v1/leases'] = json(200, [])
+  bench.answers['GET /v1/leases/lease-1'] = json(200, { id: 'lease-1', phase: 'Bound', profile: 'ci', kubeconfig })
+  const env = { HOME: bench.dir, PATH: '/usr/bin:/bin', KOBE_ENDPOINT: bench.server.url, KOBE_TOKEN: 'api-secret' }
+  const script = `ulimit -d 900000; kobe() { "${NODE}" "${join(ROOT, 'bin/kobe.js')}" "$@"; }; ${command}`
+  const { stderr } = await run('/bin/sh', ['-c', script], { env, cwd: bench.dir })
+  expect(stderr).toContain('is larger than the limit of 16 MiB')
 })
 
 test.each([

@@ -2,10 +2,12 @@
  * Merges a lease's entries into a kubeconfig file, and later removes only those entries. If the file cannot be parsed
  * or written, the functions throw `KobeError` and leave it unchanged.
  */
-import { readFileSync, rmSync, statSync } from 'node:fs'
+
+import { rmSync, statSync } from 'node:fs'
 import { parse, stringify } from 'yaml'
 import { isRecord } from '../base/is-record.ts'
 import { decodeText } from '../base/text-encoding.ts'
+import { readBoundedFile } from '../net/bounded-read.ts'
 import { commentsIn, commentsOnly, editYaml } from './edit-yaml.ts'
 import { KobeError } from './errors.ts'
 import {
@@ -118,7 +120,7 @@ export async function removeLease(path: string, mark: LeaseMark): Promise<Remova
 
 /** Renames the only context in a lease's temporary kubeconfig file. */
 export function renameContext(path: string, name: string): void {
-  const config: Kubeconfig = parse(readFileSync(path, 'utf8'))
+  const config: Kubeconfig = parse(readBoundedFile(path).toString())
   saveFile(
     path,
     stringify({ ...config, contexts: config.contexts?.map((one) => ({ ...one, name })), 'current-context': name }),

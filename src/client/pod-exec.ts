@@ -3,9 +3,10 @@
 import type { EventEmitter } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
-import { text } from 'node:stream/consumers'
 import { CHANNEL, EXEC_PROTOCOL } from '../api/exec-protocol.ts'
 import { errorMessage } from '../base/error-message.ts'
+import { MAX_FILE_BYTES, overTheLimit } from '../base/size-limits.ts'
+import { readBounded } from '../net/bounded-read.ts'
 import { KobeError } from './errors.ts'
 import { tlsOptions } from './open-request.ts'
 import { ANSWER_TIMEOUT_MS, type ApiTarget } from './transport.ts'
@@ -65,15 +66,21 @@ async function outcomeOf(socket: Socket, signal: AbortSignal): Promise<string> {
   let broken = 'the connection closed before the command ended'
   const cut = () => socket.terminate()
   signal.addEventListener('abort', cut, { once: true })
+  let size = 0
   socket.on('message', (data: Buffer) => {
     const [channel = 0] = data
-    received[channel] = (received[channel] ?? '') + data.subarray(1)
+    size += data.length
+    if (size <= MAX_FILE_BYTES) received[channel] = (received[channel] ?? '') + data.subarray(1)
+    else {
+      broken = `the output of the command is ${overTheLimit(MAX_FILE_BYTES)}`
+      cut()
+    }
   })
   socket.on('error', (error) => {
     broken = errorMessage(error)
   })
   socket.on('unexpected-response', async (_request, answer: IncomingMessage) => {
-    const body = await text(answer).catch(errorMessage)
+    const body = await readBounded(answer, 'the response').then(String, errorMessage)
     received[CHANNEL.status] = body.startsWith('{') ? body : JSON.stringify({ message: `HTTP ${answer.statusCode}` })
     cut()
   })

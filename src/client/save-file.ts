@@ -8,6 +8,7 @@ import * as fs from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { codeOf } from '../base/error-code.ts'
+import { isTooLarge, readBoundedFile } from '../net/bounded-read.ts'
 import { KobeError } from './errors.ts'
 import { makeFolder } from './make-folder.ts'
 
@@ -36,8 +37,9 @@ export function linkTarget(path: string): string {
 /** Returns the content of a regular file, or undefined for any other path, because reading a pipe or a terminal would block. */
 export function contentOf(path: string): Buffer | undefined {
   try {
-    return fs.statSync(path).isFile() ? fs.readFileSync(path) : undefined
+    return fs.statSync(path).isFile() ? readBoundedFile(path) : undefined
   } catch (error) {
+    if (isTooLarge(error)) throw new KobeError('config', error.message, { fix: 'check that it is the right file' })
     if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return undefined
     throw error
   }
@@ -91,8 +93,9 @@ function replaceFile(path: string, content: Buffer, like?: fs.Stats): void {
  */
 function changeFile(path: string, stats: fs.Stats, after: Buffer): void {
   fs.accessSync(path, fs.constants.W_OK)
-  const before = fs.readFileSync(path)
-  const appends = after.subarray(0, before.length).equals(before)
+  // A file that is longer than its new content is not read, because it can have any size.
+  const appends =
+    stats.size <= after.length && after.subarray(0, stats.size).equals(readBoundedFile(path, after.length))
   // If an access control list grants anything, the group bits of the mode are not zero.
   if (!appends && stats.nlink === 1 && (stats.mode & 0o070) === 0) {
     try {
@@ -105,9 +108,9 @@ function changeFile(path: string, stats: fs.Stats, after: Buffer): void {
   }
   try {
     // Grow the file first, so that a full disk is noticed before any byte is overwritten.
-    fs.appendFileSync(path, after.subarray(before.length))
+    fs.appendFileSync(path, after.subarray(stats.size))
   } catch (error) {
-    fs.truncateSync(path, before.length)
+    fs.truncateSync(path, stats.size)
     throw error
   }
   if (appends) return

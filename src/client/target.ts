@@ -7,11 +7,12 @@
  * 4. the `current_target` of the user's `config.json`
  */
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { once } from '../base/once.ts'
 import type { Environment } from '../config.ts'
+import { readBoundedFile } from '../net/bounded-read.ts'
 import {
   type ConfigFile,
   findUpwards,
@@ -213,7 +214,7 @@ function clientFile(env: Environment, cwd: string): TargetCandidate | undefined 
   const path = findUpwards(cwd, join(env.stateDir, CLIENT_FILE))
   if (path === undefined) return undefined
   try {
-    const content: ClientFile = JSON.parse(readFileSync(path, 'utf8'))
+    const content: ClientFile = JSON.parse(readBoundedFile(path).toString())
     return omitUndefined({ ...content, ca: inline(path, content.ca), source: path })
   } catch (cause) {
     throw new KobeError('config', `${path} cannot be read`, {

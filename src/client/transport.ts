@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import { codeOf } from '../base/error-code.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { isRecord } from '../base/is-record.ts'
+import { readBounded } from '../net/bounded-read.ts'
 import { isLoopback, ProxyError } from '../net/proxy.ts'
 import { KobeError } from './errors.ts'
 import { openRequest } from './open-request.ts'
@@ -144,14 +145,8 @@ async function send(
 }
 
 async function readAnswer(incoming: IncomingMessage, maxBytes = MAX_ANSWER_BYTES): Promise<ApiResponse> {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of incoming as AsyncIterable<Buffer>) {
-    chunks.push(chunk)
-    size += chunk.length
-    if (size > maxBytes) throw Object.assign(new Error('the response is too large'), { code: 'EMSGSIZE' })
-  }
-  return { ...headOf(incoming), body: parse(Buffer.concat(chunks).toString('utf8')) }
+  const body = await readBounded(incoming, 'the response', maxBytes)
+  return { ...headOf(incoming), body: parse(body.toString('utf8')) }
 }
 
 async function readPieces(incoming: IncomingMessage, onText: (text: string) => void): Promise<ApiResponse> {

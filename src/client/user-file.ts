@@ -4,13 +4,13 @@
  */
 
 import { X509Certificate } from 'node:crypto'
-import { closeSync, openSync, readSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { countLines } from '../base/count-lines.ts'
 import { isRecord } from '../base/is-record.ts'
 import { MAX_FILE_BYTES, overTheLimit } from '../base/size-limits.ts'
 import { type Excess, jsonExcess } from '../base/structure-limits.ts'
 import { decodeText } from '../base/text-encoding.ts'
+import { isTooLarge, readBoundedFile } from '../net/bounded-read.ts'
 import { KobeError } from './errors.ts'
 
 export interface UserFile {
@@ -41,40 +41,19 @@ export function tooLarge(what: string, maxBytes: number, fix = 'check that it is
   return new KobeError('config', `${what} is ${overTheLimit(maxBytes)}`, { fix })
 }
 
-const CHUNK_BYTES = 64 * 1024
-
-/**
- * Reads a file, or stdin if `path` is undefined, and returns undefined as soon as it exceeds `maxBytes`. The size
- * cannot be checked beforehand, because a pipe has none and may never end.
- */
-function readAtMost(path: string | undefined, maxBytes: number): Buffer | undefined {
-  const descriptor = path === undefined ? 0 : openSync(path, 'r')
-  try {
-    const chunk = Buffer.alloc(CHUNK_BYTES)
-    const parts: Buffer[] = []
-    for (let size = 0; size <= maxBytes; ) {
-      const count = readSync(descriptor, chunk)
-      if (count === 0) return Buffer.concat(parts)
-      parts.push(Buffer.from(chunk.subarray(0, count)))
-      size += count
-    }
-    return undefined
-  } finally {
-    if (path !== undefined) closeSync(descriptor)
-  }
-}
+const STDIN = 0
 
 /** Reads UTF-8 or UTF-16, with or without a byte order mark, and turns CRLF into LF. The path `-` means stdin. */
 export function readUserFile(path: string, { flag, cwd = '.', maxBytes = MAX_FILE_BYTES }: ReadOptions = {}): UserFile {
   const name = [flag, path === '-' ? 'stdin' : path].filter(Boolean).join(' ')
-  let bytes: Buffer | undefined
+  let bytes: Buffer
   try {
-    bytes = readAtMost(path === '-' ? undefined : resolve(cwd, path), maxBytes)
+    bytes = readBoundedFile(path === '-' ? STDIN : resolve(cwd, path), maxBytes)
   } catch (cause) {
+    if (isTooLarge(cause)) throw tooLarge(name, maxBytes)
     const why = cause instanceof Error ? cause.message : undefined
     throw new KobeError('config', `${name} cannot be read`, { why, fix: 'check the path and its permissions', cause })
   }
-  if (bytes === undefined) throw tooLarge(name, maxBytes)
   const text = decodeText(bytes).text.replace(/\r\n?/g, '\n')
   if (path !== '-' || text.trim() !== '') return { name, text }
   throw new KobeError('config', `there is nothing on stdin${flag === undefined ? '' : ` for ${flag}`}`, {

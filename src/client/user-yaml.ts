@@ -38,7 +38,7 @@ export async function parseAllYaml(file: UserFile): Promise<ParsedYaml[]> {
 
 /** Parses the file's YAML documents and leaves out the empty ones, which `helm template` often writes. */
 async function yamlDocuments(file: UserFile): Promise<Document.Parsed[]> {
-  // The size is checked here too, because a kubeconfig that Kobe edits is not read with `readUserFile`.
+  // The size is checked here too, because a file that is only searched is read with a larger limit.
   if (file.text.length > MAX_FILE_BYTES) throw tooLarge(file.name, MAX_FILE_BYTES)
   const { isScalar, Lexer, parseAllDocuments } = await import('yaml')
   refuseExcess(file, yamlExcess(new Lexer().lex(file.text)))

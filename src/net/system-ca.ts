@@ -1,7 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import tls from 'node:tls'
 import { once } from '../base/once.ts'
 import { processEnv } from '../config.ts'
+import { readBoundedFile } from './bounded-read.ts'
 
 const BUNDLES = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/ca-bundle.crt', '/etc/ssl/cert.pem']
 
@@ -17,6 +18,6 @@ export const systemCertificates = once((): string[] => {
   const files = [env['SSL_CERT_FILE'] || BUNDLES.find(existsSync), env['NODE_EXTRA_CA_CERTS']]
   return [
     ...tls.rootCertificates,
-    ...files.flatMap((file) => (file && existsSync(file) ? readFileSync(file, 'utf8') : [])),
+    ...files.flatMap((file) => (file && existsSync(file) ? readBoundedFile(file).toString() : [])),
   ]
 })

@@ -1,9 +1,10 @@
 /** Options and shared state of `kobe up`. */
 
 import { hash } from 'node:crypto'
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import type { SuitableEngine } from '../../backends/embedded/container-engine/suitable-engine.ts'
 import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
+import { readUserFile } from '../../client/user-file.ts'
 import type { LogLevel } from '../../config.ts'
 import type { Log } from '../../kube/log.ts'
 import type { StateDir } from '../../operator/start/state-dir.ts'
@@ -88,7 +89,9 @@ export function comparableOptions({
   // If the pool file is a pipe, it cannot be read again for a digest. This process's ID is used instead, so that it
   // never compares as equal.
   const isFile = poolFile !== undefined && statSync(poolFile, { throwIfNoEntry: false })?.isFile()
-  const content = isFile ? hash('sha256', readFileSync(poolFile)) : poolFile && process.pid
+  const content = isFile
+    ? hash('sha256', readUserFile(poolFile, { flag: '--pool-file' }).text)
+    : poolFile && process.pid
   const options = { ...others, noPool: !firstPool, keepExpired: keepExpiredMs, poolFile: content }
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [flagOf(name), value]))
 }

@@ -1,10 +1,11 @@
 /** Makes the client's requests to an OIDC issuer. The issuer's ID token serves as the bearer token for Kobe. */
+
 import { once } from 'node:events'
 import { utimes } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
-import { text } from 'node:stream/consumers'
 import * as oidc from 'openid-client'
 import { errorMessage } from '../../base/error-message.ts'
+import { readBounded } from '../../net/bounded-read.ts'
 import { isPrivateChannel } from '../../net/private-channel.ts'
 import { KobeError } from '../errors.ts'
 import { openRequest } from '../open-request.ts'
@@ -68,7 +69,7 @@ const send: oidc.CustomFetch = async (url, { method, headers, body, signal }) =>
   const request = await openRequest(new URL(url), { method, headers, signal }, undefined)
   const [response]: IncomingMessage[] = await once(request.end(body ? String(body) : undefined), 'response')
   const { statusCode: status = 500, headers: received = {} } = response ?? {}
-  const content = response && (await text(response))
+  const content = response && (await readBounded(response, `the response of ${url}`)).toString()
   return new Response(content || null, { status, headers: { 'content-type': received['content-type'] ?? '' } })
 }
 

@@ -1,10 +1,11 @@
 /** Runs Kobe's embedded API server in place of the kube-apiserver binary that envtest starts. */
-import { readFileSync } from 'node:fs'
+
 import { join } from 'node:path'
 import { codeOf } from '../../base/error-code.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { processEnv, readWebhookAllow } from '../../config.ts'
+import { readBoundedFile } from '../../net/bounded-read.ts'
 import {
   ADMISSION_PLUGINS,
   type ControlPlaneOptions,
@@ -38,7 +39,7 @@ export async function serveApi(flags: Flags, setup: Setup, report: Report): Prom
 }
 
 async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup): Promise<ControlPlaneOptions> {
-  const read = (path: string) => readFileSync(path, 'utf8')
+  const read = (path: string) => readBoundedFile(path).toString()
   const serving = (flag: string, file: string) => read(lastOf(flags, flag) ?? join(required(flags, 'cert-dir'), file))
   const clientCa = lastOf(flags, 'client-ca-file')
   const signingKey = lastOf(flags, 'service-account-signing-key-file')

@@ -1,9 +1,11 @@
 /** Runs the exec credential plugin of a kubeconfig user, following the `client.authentication.k8s.io` protocol. */
 
 import { once } from 'node:events'
+import { Readable } from 'node:stream'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isTooLarge, readBounded } from '../../net/bounded-read.ts'
 import type { Clock } from '../clock.ts'
 import type { CredentialSource } from './connection.ts'
 import { type Credentials, KubeconfigError } from './connection.ts'
@@ -66,10 +68,15 @@ async function run(plugin: ExecPlugin): Promise<Issued> {
     stdio: [interactive ? 'inherit' : 'ignore', 'pipe', console ? 'inherit' : 'ignore'],
     signal: console?.signal,
   })
-  const chunks: Buffer[] = []
-  child.stdout?.on('data', (chunk: Buffer) => chunks.push(chunk))
-  const [code, signal] = await once(child, 'close').catch((error) => Promise.reject(startFailure(plugin, error)))
-  if (code === 0) return issuedBy(plugin, Buffer.concat(chunks).toString())
+  const closed = once(child, 'close').catch((error) => Promise.reject(startFailure(plugin, error)))
+  const printed = readBounded(child.stdout ?? Readable.from([]), 'its output').catch(async (error: unknown) => {
+    // The plugin's own failure explains a broken pipe better than the pipe's error does.
+    if (!isTooLarge(error)) await closed
+    child.kill()
+    throw failure(plugin, `was stopped: ${errorMessage(error)}`)
+  })
+  const [[code, signal], output] = await Promise.all([closed, printed])
+  if (code === 0) return issuedBy(plugin, output.toString())
   throw failure(plugin, `failed with ${signal ?? `exit code ${code}`}${console ? '' : '; run it by hand to see why'}`)
 }
 

@@ -1,8 +1,8 @@
 /** Reads the fields of a parsed kubeconfig, and the files that they name. */
 
-import { readFileSync } from 'node:fs'
 import { isAbsolute, join } from 'node:path'
 import { decodeText } from '../../base/text-encoding.ts'
+import { isTooLarge, readBoundedFile } from '../../net/bounded-read.ts'
 import { KubeconfigError } from './connection.ts'
 
 export type Fields = Record<string, unknown>
@@ -42,8 +42,10 @@ export function readerOf(directory: string | undefined): Reader {
       const file = text(fields, name)
       if (file === undefined) return undefined
       try {
-        return decodeText(readFileSync(path(file))).text
+        return decodeText(readBoundedFile(path(file))).text
       } catch (cause) {
+        if (isTooLarge(cause))
+          throw new KubeconfigError(`kubeconfig: ${name}: ${cause.message}: check that it is the right file`)
         throw new KubeconfigError(`kubeconfig: ${name}: cannot read ${path(file)}`, { cause })
       }
     },

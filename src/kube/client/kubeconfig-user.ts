@@ -131,7 +131,11 @@ interface UserContext {
 }
 
 function ownCredentials(user: Fields, { source, cluster, ca, clock, console }: UserContext): CredentialSource {
-  if (user['auth-provider']) return { credentials: libraryCredentials(source, user, cluster) }
+  if (user['auth-provider']) {
+    // The library reads these files without a limit, so they are checked here first.
+    for (const name of ['client-certificate', 'client-key']) readerOf(source.directory).pem(user, name)
+    return { credentials: libraryCredentials(source, user, cluster) }
+  }
   if (!user['exec'] || OWN_CREDENTIALS.some((name) => text(user, name)))
     return plainCredentials(user, readerOf(source.directory), clock)
   const exec = fieldsOf(user['exec'])

@@ -1,12 +1,11 @@
 /** Reads a kubeconfig into a `Connection`, by the rules of kubectl. */
 
-import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { Lexer, parseDocument, YAMLError } from 'yaml'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { MAX_FILE_BYTES, overTheLimit } from '../../base/size-limits.ts'
 import { yamlExcess } from '../../base/structure-limits.ts'
 import { decodeText, MISPLACED_NO_BREAK_SPACE } from '../../base/text-encoding.ts'
+import { isTooLarge, readBoundedFile } from '../../net/bounded-read.ts'
 import { PROXY_SCHEMES } from '../../net/proxy-agent.ts'
 import type { Clock } from '../clock.ts'
 import { type Connection, KubeconfigError } from './connection.ts'
@@ -19,19 +18,14 @@ import { credentialsOfUser } from './kubeconfig-user.ts'
  * @throws KubeconfigError if the file cannot be read or is too large.
  */
 export function readKubeconfigFile(path: string): KubeconfigSource {
-  let bytes: Buffer
   try {
-    bytes = readFileSync(path)
+    return { text: decodeText(readBoundedFile(path)).text, directory: dirname(path) }
   } catch (cause) {
+    if (isTooLarge(cause)) throw new KubeconfigError(`the kubeconfig ${cause.message}: check that it is the right file`)
     throw new KubeconfigError(`cannot read the kubeconfig ${path}: check that the file exists and may be read`, {
       cause,
     })
   }
-  if (bytes.length > MAX_FILE_BYTES)
-    throw new KubeconfigError(
-      `the kubeconfig ${path} is ${overTheLimit(MAX_FILE_BYTES)}: check that it is the right file`,
-    )
-  return { text: decodeText(bytes).text, directory: dirname(path) }
 }
 
 function named(config: Fields, list: string, name: string | undefined, part: string): Fields {

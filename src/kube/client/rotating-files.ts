@@ -1,6 +1,8 @@
 /** Reads credentials from files that another program replaces from time to time. */
-import { readFile } from 'node:fs/promises'
+
+import { createReadStream } from 'node:fs'
 import { decodeText } from '../../base/text-encoding.ts'
+import { readBounded } from '../../net/bounded-read.ts'
 import type { Clock } from '../clock.ts'
 import { KubeconfigError } from './connection.ts'
 
@@ -37,7 +39,8 @@ export function rotating<T>(read: () => Promise<T>, clock: Clock, initial?: T): 
   }
 }
 
-export const readText = async (path: string): Promise<string> => decodeText(await readFile(path)).text
+export const readText = async (path: string): Promise<string> =>
+  decodeText(await readBounded(createReadStream(path), path)).text
 
 export async function readToken(path: string): Promise<string> {
   const token = (await readText(path)).trim()

@@ -1,8 +1,11 @@
 /** Fetches files from a release or a mirror, which is given as a folder or a base URL. */
+
 import { createHash } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
 import { errorMessage } from '../../../base/error-message.ts'
+import { MAX_DOWNLOAD_BYTES, MAX_FILE_BYTES } from '../../../base/size-limits.ts'
+import { bounded } from '../../../net/bounded-read.ts'
 import { EngineError, type Work } from './engine.ts'
 
 export interface RemoteFile {
@@ -12,13 +15,18 @@ export interface RemoteFile {
   readonly fix: string
 }
 
-export async function* readRemote({ source, name, fix }: RemoteFile, signal: AbortSignal): AsyncIterable<Buffer> {
+export async function* readRemote(
+  { source, name, fix }: RemoteFile,
+  signal: AbortSignal,
+  maxBytes = MAX_FILE_BYTES,
+): AsyncIterable<Buffer> {
   const place = `${source.replace(/\/+$/, '')}/${name}`
   const { download, shownUrl } = await import('../../../net/request.ts')
   try {
-    yield* /^https?:\/\//.test(place)
+    const chunks = /^https?:\/\//.test(place)
       ? download(place, signal)
       : createReadStream(place, { signal, highWaterMark: 1 << 20 })
+    yield* bounded(chunks, 'it', maxBytes)
   } catch (cause) {
     throw signal.reason ?? new EngineError(`cannot read ${shownUrl(place)}: ${errorMessage(cause)}`, fix, { cause })
   }
@@ -39,7 +47,7 @@ export async function fetchChecked(
     let bytes = 0
     let shownAt = Date.now()
     progress(`fetching ${file.title}`)
-    for await (const chunk of readRemote(file, signal)) {
+    for await (const chunk of readRemote(file, signal, MAX_DOWNLOAD_BYTES)) {
       hash.update(chunk)
       bytes += chunk.length
       yield chunk

@@ -1,8 +1,9 @@
 /** Decides which of the proxy variables in Kobe's environment are passed to an image build and to a node container. */
-import { readFileSync } from 'node:fs'
+
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { processEnv } from '../../../config.ts'
+import { readBoundedFile } from '../../../net/bounded-read.ts'
 import { isLoopback } from '../../../net/proxy.ts'
 import type { Engine } from './engine.ts'
 
@@ -36,7 +37,7 @@ interface ClientProxies {
 /** Returns the proxies that Docker's client adds to every `run` and `build` for this daemon. */
 function clientProxies({ host = '' }: Engine): ClientProxies | undefined {
   try {
-    const { proxies } = JSON.parse(readFileSync(join(dockerConfigFolder(), 'config.json'), 'utf8'))
+    const { proxies } = JSON.parse(readBoundedFile(join(dockerConfigFolder(), 'config.json')).toString())
     return proxies?.[host] ?? proxies?.default
   } catch {
     // Docker also goes on without a file that is missing or broken, and prints its own warning about a broken one.

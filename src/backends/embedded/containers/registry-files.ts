@@ -3,10 +3,11 @@
  * its pool and of the container engine.
  */
 
-import { globSync, readFileSync } from 'node:fs'
+import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'smol-toml'
 import { errorMessage } from '../../../base/error-message.ts'
+import { readBoundedFile } from '../../../net/bounded-read.ts'
 import { systemCertificates } from '../../../net/system-ca.ts'
 import type { Engine } from '../container-engine/engine.ts'
 import { remoteAddress } from '../container-engine/engine.ts'
@@ -37,7 +38,7 @@ function filesOfEngine(engine: Engine): Record<string, string> {
   const files: Record<string, string> = {}
   for (const name of globSync(remoteAddress(engine) ? '*/*.crt' : '*/*', { cwd })) {
     try {
-      files[join(FOLDER, name)] = readFileSync(join(cwd, name), 'utf8')
+      files[join(FOLDER, name)] = readBoundedFile(join(cwd, name)).toString()
     } catch (error) {
       process.stderr.write(`WARNING: the node does not get a file of a registry: ${errorMessage(error)}\n`)
     }
