@@ -63,10 +63,11 @@ describe('requests', () => {
     expect(server.requests[0]!.path).toBe('/connect/lease-1/api/v1/namespaces/work/configmaps/a')
   })
 
-  it('carry the user agent and the bearer token', async () => {
+  it('carry the user agent, and no token over plain HTTP', async () => {
     const { server, client } = await serverAndClient((_, response) => sendJson(response, 200, OBJECT))
     await client.get(CONFIG_MAPS, REF)
-    expect(server.requests[0]!.headers).toMatchObject({ authorization: 'Bearer secret-token', 'user-agent': 'test' })
+    expect(server.requests[0]!.headers).toMatchObject({ 'user-agent': 'test' })
+    expect(server.requests[0]!.headers.authorization).toBeUndefined()
   })
 
   it('add apiVersion and kind to what they write, and the field manager', async () => {

@@ -123,6 +123,8 @@ function withHeaders(source: CredentialSource, headers: Credentials['headers']):
 }
 
 interface UserContext {
+  /** Whether the server's address begins with `https`. */
+  readonly isTls: boolean
   readonly source: KubeconfigSource
   readonly cluster: Fields
   readonly ca: string | undefined
@@ -142,5 +144,9 @@ function ownCredentials(user: Fields, { source, cluster, ca, clock, console }: U
   return execCredentials({ command: commandOf(exec, source), exec, cluster: clusterInfo(cluster, ca), console }, clock)
 }
 
+/**
+ * Returns what a request sends for this user. As in kubectl, credentials go only over TLS, because anybody on the way
+ * could read them. Impersonation is always sent: without it, a request through `kubectl proxy` would have the proxy's rights.
+ */
 export const credentialsOfUser = (user: Fields, context: UserContext): CredentialSource =>
-  withHeaders(ownCredentials(user, context), impersonationHeaders(user))
+  withHeaders(ownCredentials(context.isTls ? user : {}, context), impersonationHeaders(user))

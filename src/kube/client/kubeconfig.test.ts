@@ -100,6 +100,17 @@ users: [{name: u, user: {token: t}}]
     })
   })
 
+  it.each(['http://host:1', 'HTTP://host:1', 'host:1'])('sends no credentials to %s, but impersonates', async (url) => {
+    const exec = { command: 'no-such-plugin', apiVersion: 'client.authentication.k8s.io/v1' }
+    for (const user of [{ token: 't' }, { username: 'u', password: 'p' }, { exec }]) {
+      const { credentials } = kubeconfigConnection(
+        { text: kubeconfigText(url, { ...user, as: 'viewer' }) },
+        systemClock,
+      )
+      expect(await credentials()).toEqual({ headers: { 'impersonate-user': 'viewer' } })
+    }
+  })
+
   it.each([
     ['text that is no YAML', 'a: [', /neither YAML nor JSON/],
     ['lists nested without end', `a: ${'['.repeat(5000)}`, /\(line 1\): check that it is the right file/],

@@ -143,10 +143,11 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock, con
   const context = contextOf(config)
   const cluster = named(config, 'clusters', text(context, 'cluster'), 'cluster')
   const given = text(cluster, 'server') ?? ''
-  // kubectl takes `host:port` for plain HTTP, as `kubectl proxy` serves it, and sends no credentials there.
+  // kubectl takes `host:port` for plain HTTP, as `kubectl proxy` serves it.
   const isBare = /^[^/]+:\d+\/?$/.test(given)
   const server = isBare ? `http://${given}` : given
-  if (!/^https?:$/.test(URL.parse(server)?.protocol ?? ''))
+  const protocol = URL.parse(server)?.protocol
+  if (protocol !== 'https:' && protocol !== 'http:')
     throw new KubeconfigError(`kubeconfig: clusters[].cluster.server must be a URL such as https://127.0.0.1:6443`)
   const user = userOf(config, context)
   const trust = trustOf(cluster, readerOf(source.directory))
@@ -157,6 +158,6 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock, con
     trust,
     proxy: proxyOf(proxyUrl),
     proxyUrl,
-    ...credentialsOfUser(isBare ? {} : user, { source, cluster, ca: trust.ca, clock, console }),
+    ...credentialsOfUser(user, { isTls: protocol === 'https:', source, cluster, ca: trust.ca, clock, console }),
   })
 }
