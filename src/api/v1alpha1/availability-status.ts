@@ -1,7 +1,4 @@
-/**
- * Defines the status fields in which a node operation tracks the workloads that it disrupts. Also defines the fields
- * that one operation leaves for the next.
- */
+/** Defines the status fields in which a node operation tracks the workloads that it disrupts. */
 import type { Static } from '@sinclair/typebox'
 import { count, flag, keyedList, list, longCount, name, object, optional, timestamp } from '../field.ts'
 import { NeededLabelsSchema } from './replacement-status.ts'
@@ -13,8 +10,8 @@ export const MAX_EVICTED = 4_000
 export const MAX_RECORDED = 500
 
 export const LIMIT = { maxItems: MAX_RECORDED }
-const uid = name('Its UID.', { maxLength: 64 })
-const title = name('Its kind, namespace and name.', { maxLength: 400 })
+export const uid = name('Its UID.', { maxLength: 64 })
+export const title = name('Its kind, namespace and name.', { maxLength: 400 })
 export const nodeName = name('Name of the node.', { maxLength: 253 })
 export const uids = (description: string) => list(description, uid, LIMIT)
 
@@ -24,10 +21,10 @@ export const MAX_SERVICES = 8
 /** The maximum number of pods of one workload that are stored as having failed repeatedly. */
 export const MAX_FLAPPING = 32
 
-const revision = (description: string) => name(description, { maxLength: 317 })
+export const revision = (description: string) => name(description, { maxLength: 317 })
 
 /** The facts about a workload that must be stored, because they cannot be read from the cluster while its pods are missing. */
-const IDENTITY = {
+export const IDENTITY = {
   owner: optional(
     object("The workload's controller, unless it is a Deployment, StatefulSet or ReplicaSet.", {
       apiVersion: name('Its API version.', { maxLength: 317 }),
@@ -97,7 +94,7 @@ const GapSchema = object('One workload.', {
   seconds: count("Total length of the workload's outages that have ended."),
 })
 
-const OpenBudgetsSchema = list(
+export const OpenBudgetsSchema = list(
   'PodDisruptionBudgets that allowed evictions when a batch began. If such a budget later allows none, Kobe waits for it to recover.',
   name('Its namespace and name.', { maxLength: 317 }),
   LIMIT,
@@ -212,12 +209,6 @@ export const AVAILABILITY_FIELDS = {
   ),
 }
 
-/** The fields of a ManagedCluster's `status` that one operation leaves for the next to start from. */
-export const INHERITED_FIELDS = {
-  neededLabels: optional(NeededLabelsSchema),
-  openBudgets: optional(OpenBudgetsSchema),
-}
-
 /** The fields of `status.operation.batch` in a ManagedCluster that track the moved pods of the current batch. */
 export const BATCH_FIELDS = {
   trial: optional(
@@ -254,50 +245,7 @@ export const StartedFirstSchema = keyedList(
   { maxItems: MAX_EVICTED },
 )
 
-const DamageSchema = object('One workload or DaemonSet.', {
-  uid,
-  name: title,
-  revision: revision('The revision of the workload when it lost Ready pods.'),
-  since: timestamp('Start of the operation that left the workload with too few Ready pods.'),
-  ready: optional(count('For a workload: how many Ready pods it had before the operation.')),
-  nodes: optional(list('For a DaemonSet: the nodes on which its pod was Ready before the operation.', nodeName, LIMIT)),
-  failingOn: optional(list('For a workload: the changed nodes on which its pods were not Ready.', nodeName, LIMIT)),
-  ...IDENTITY,
-})
-
-export const DamageListSchema = keyedList(
-  'Workloads that operations left with too few Ready pods. No further node goes down until they recover.',
-  DamageSchema,
-  ['uid'],
-  LIMIT,
-)
-
-export const OwedHooksSchema = keyedList(
-  'Nodes whose `AfterNode` hooks have failed. The next operation reruns these hooks before it takes a node down.',
-  object('One node.', {
-    name: nodeName,
-    hooks: list('The hooks that have not succeeded.', name('Name of a hook.', { maxLength: 30 }), { maxItems: 16 }),
-    operation: name('UID of the operation in which the hooks last failed.', { maxLength: 64 }),
-    since: timestamp('Start of the operation in which the hooks last failed.'),
-  }),
-  ['name'],
-  LIMIT,
-)
-
-export const JobWaitsSchema = keyedList(
-  'Nodes whose long-running jobs Kobe was still waiting for when an automatic operation ended.',
-  object('One node.', {
-    name: nodeName,
-    bootId: optional(name('The boot ID of the node when the operation ended.', { maxLength: 64 })),
-    since: timestamp('When Kobe first waited for the node. `drain.waitCompleted.timeout` counts from this time.'),
-  }),
-  ['name'],
-  LIMIT,
-)
-
 export type DaemonNode = Static<typeof DaemonNodeSchema>
-export type Damage = Static<typeof DamageSchema>
 export type Gap = Static<typeof GapSchema>
-export type OwedHooks = Static<typeof OwedHooksSchema>[number]
 export type WorkloadRecord = Static<typeof WorkloadSchema>
 export type StartFirst = Static<typeof StartFirstSchema>

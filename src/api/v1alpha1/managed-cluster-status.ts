@@ -6,16 +6,11 @@
 
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
-import {
-  AVAILABILITY_FIELDS,
-  DamageListSchema,
-  INHERITED_FIELDS,
-  JobWaitsSchema,
-  OwedHooksSchema,
-} from './availability-status.ts'
+import { AVAILABILITY_FIELDS } from './availability-status.ts'
 import { BatchSchema, FAILURE, MAX_BATCH, MAX_EXPOSED_PODS } from './batch-status.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { HealthCheckStatusSchema } from './health-check.ts'
+import { DamageListSchema, INHERITED_FIELDS, JobWaitsSchema, OwedHooksSchema } from './inherited-status.ts'
 import { NODE_TYPES, NodeSettingsSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES, ROTATIONS } from './node-phases.ts'
 import { PROOF_FIELDS, UNPROVEN_FIELDS } from './proof-status.ts'

@@ -4,7 +4,7 @@
  * runs on each reconcile, so that even a brief recovery counts.
  */
 
-import type { Damage } from '../../../api/v1alpha1/availability-status.ts'
+import type { Damage } from '../../../api/v1alpha1/inherited-status.ts'
 import { remainingDamage } from '../availability/records/damage.ts'
 import type { ManagedClusterObserved, NodesObserved } from '../model.ts'
 import { AUTOSCALER_GUARDS, awaitsNodeChecks, excludingDaemons, unguardNode } from '../neighbours/guards.ts'

@@ -6,7 +6,7 @@
  * Progress is read from the Jobs, whose names are derived from the operation, the batch, the node and the hook.
  */
 
-import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
+import type { OwedHooks } from '../../../api/v1alpha1/inherited-status.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'

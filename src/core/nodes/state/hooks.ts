@@ -1,6 +1,6 @@
 /** Decides which hooks an operation runs, and defines the labels by which their Jobs are found. */
 
-import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
+import type { OwedHooks } from '../../../api/v1alpha1/inherited-status.ts'
 import type { ManagedClusterSpec, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import { DEFAULT_REBOOT_SETTINGS } from '../../../api/v1alpha1/provider-settings.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
-import type { Damage } from '../../../../api/v1alpha1/availability-status.ts'
+import type { Damage } from '../../../../api/v1alpha1/inherited-status.ts'
 import type { Outcome } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../../base/memoize.ts'
