@@ -21,6 +21,9 @@ export const MAX_SERVICES = 8
 /** The maximum number of pods of one workload that are stored as having failed repeatedly. */
 export const MAX_FLAPPING = 32
 
+/** The maximum number of nodes that are stored as running so many members of one workload that the others are no majority. */
+export const MAX_CROWDED = 4
+
 export const revision = (description: string) => name(description, { maxLength: 317 })
 
 /** The facts about a workload that must be stored, because they cannot be read from the cluster while its pods are missing. */
@@ -74,6 +77,13 @@ const WorkloadSchema = object('One workload.', {
     }),
   ),
   flapping: optional(count("How many of the workload's pods failed repeatedly before the first eviction.")),
+  crowdedNodes: optional(
+    list(
+      'The drained nodes that ran so many members of the workload that the others are no majority. Only members of one such node may be missing together.',
+      object('One node.', { name: nodeName, members: count('How many Ready members the node ran.') }),
+      { maxItems: MAX_CROWDED },
+    ),
+  ),
   ...IDENTITY,
 })
 

@@ -1,9 +1,12 @@
 /** Hazards in which the nodes are sound, but a careless eviction would take a workload down. */
 
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
+import type { Stored } from '../../explore/clusters/api-server.ts'
+import { requesting } from '../../explore/clusters/full-nodes.ts'
 import { scripted } from '../../explore/clusters/tenants.ts'
-import { appOf } from './cell.ts'
+import { appOf, type Cell } from './cell.ts'
 import { COST_OF_BAD_CHANGE, deployment, type Expectation, type Hazard, statefulSet, type Traits } from './hazard.ts'
 
 const SLOW = { script: { 'ready-delay': '15s' } }
@@ -23,6 +26,30 @@ const awaitsRecovery = ({ fate }: Traits): Expectation => ({
   names: [/default\/web/],
   givesBack: true,
 })
+
+/** From the first eviction of a member until the next node goes down, other pods take the room that Kobe has predicted. */
+function takeRoomOfMembers(cell: Cell): void {
+  const { api } = cell
+  let fillers: Stored[] | undefined
+  const fill = ({ metadata: { name: nodeName }, spec }: Stored): Stored[] =>
+    (spec.unschedulable ? [] : [1, 2, 3, 4]).map((index) =>
+      api.create(PODS, {
+        metadata: { name: `filler-${nodeName}-${index}`, namespace: 'default', labels: {} },
+        spec: { ...requesting('1'), nodeName },
+      }),
+    )
+  cell.onEviction((pod) => {
+    if (appOf(pod).startsWith('db')) fillers ??= api.all(NODES).flatMap(fill)
+  })
+  cell.onDown(() => {
+    for (const { metadata } of fillers?.splice(0) ?? []) queueMicrotask(() => api.delete(PODS, metadata))
+  })
+}
+
+/** The first worker proves the change, so that the next two go together. */
+const BATCH_OF_TWO = { chosen: 3, bystanders: 2, settings: { maxUnavailable: 2 }, begin: takeRoomOfMembers }
+
+const member = (homes: readonly number[]) => ({ ...SLOW, homes, pod: requesting('1') })
 
 export const WORKLOADS = {
   'both replicas share a node': {
@@ -47,6 +74,16 @@ export const WORKLOADS = {
     apps: [statefulSet('db', 5, { ...SLOW, homes: [1, 2, 3, 4, 4] })],
     settings: { maxUnavailable: 2 },
     expects: succeedsWith({ db: 4 }),
+  },
+  'a member loses its predicted room': {
+    ...BATCH_OF_TWO,
+    apps: [statefulSet('db', 3, member([4, 2, 3]))],
+    expects: ({ fate }) => ({ ends: fate === 'returns' ? 'succeeds' : 'either', keeps: { db: 2 } }),
+  },
+  'members of two databases wait for each other': {
+    ...BATCH_OF_TWO,
+    apps: [statefulSet('db', 3, member([2, 3, 4])), statefulSet('db2', 3, member([3, 2, 4]))],
+    expects: ({ fate }) => ({ ends: fate === 'returns' ? 'succeeds' : 'either', keeps: { db: 2, db2: 2 } }),
   },
   'successors start slowly': {
     apps: [deployment('web', 2, SLOW)],

@@ -2280,6 +2280,29 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                             type: integer
+                          crowdedNodes:
+                            description: The drained nodes that ran so many members of the workload that the others are no majority. Only members of one such node may be missing together.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 4
+                            type: array
+                            items:
+                              description: One node.
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the node.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                                members:
+                                  description: How many Ready members the node ran.
+                                  format: int32
+                                  minimum: 0
+                                  maximum: 2147483647
+                                  type: integer
+                              required:
+                                - name
+                                - members
                           owner:
                             description: The workload's controller, unless it is a Deployment, StatefulSet or ReplicaSet.
                             type: object

@@ -11,7 +11,7 @@ import { lockOf } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 import { isForced, isServing, type RunFacts } from '../state/run-facts.ts'
 import { awaitedDaemonSets, doomedDaemons } from './daemons.ts'
-import { hasUnbudgetedMembers, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
+import { floorFor, hasUnbudgetedMembers, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
 import { podState } from './pod-state.ts'
 import { ownPodsRefusal } from './refusals/refusals.ts'
 import { startsFirst, stuckRestart } from './start-first.ts'
@@ -65,7 +65,7 @@ function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
   const isReached = ({ floor, ready, awaitedSuccessors }: PodSet): boolean =>
     floor?.kind === 'Refusal'
       ? ready.every((one) => nodeNameOf(one) === nodeNameOf(pod))
-      : floor !== undefined && floor.kind !== 'Starting' && ready.length + awaitedSuccessors <= floor.count
+      : floor !== undefined && floor.kind !== 'Starting' && ready.length + awaitedSuccessors <= floorFor(floor, pod)
   const floor = setsOf(facts, pod).find(isReached)?.floor
   if (floor !== undefined && floor.kind !== 'Refusal' && isBeingMoved(facts, workloadOfPod(facts, pod)))
     return undefined

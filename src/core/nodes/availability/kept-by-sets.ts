@@ -16,7 +16,7 @@ import { mustStay } from './blocking-pods.ts'
 import { evictionCandidates, isLeaving, type Kept, untilSuccessor } from './eviction-rules.ts'
 import { isPrimary } from './members.ts'
 import { createdAt } from './pod-health.ts'
-import { type PodSet, setsOf } from './pod-sets.ts'
+import { floorFor, type PodSet, setsOf } from './pod-sets.ts'
 import { pendingVictims, readyVictimsOf } from './preempted-pods.ts'
 import { budgetsCovering } from './workloads.ts'
 
@@ -77,7 +77,7 @@ const hasBudget = (facts: RunFacts, pod: TrimmedPod): boolean => budgetsCovering
 function keptByOwnSets(facts: RunFacts, pod: TrimmedPod, going: ReadonlySet<TrimmedPod>): Kept | undefined {
   const tight = setsOf(facts, pod)
     .map((set) => remainderOf(facts, set, going))
-    .find((remainder) => isAtFloor(remainder) || mustWait(remainder, 1))
+    .find((remainder) => isAtFloor(remainder, pod) || mustWait(remainder, 1))
   return tight && { pod, problem: problemOf(facts, pod, tight) }
 }
 
@@ -105,7 +105,8 @@ function remainderOf(facts: RunFacts, set: PodSet, going: ReadonlySet<TrimmedPod
   return { set, left: set.available - countUndrained(facts, set) - lost, isLosing: lost > 0 }
 }
 
-const isAtFloor = ({ set, left }: Remainder): boolean => set.floor !== undefined && left <= set.floor.count
+const isAtFloor = ({ set, left }: Remainder, pod: TrimmedPod): boolean =>
+  set.floor !== undefined && left <= floorFor(set.floor, pod)
 
 /**
  * Returns true if the set cannot spare `count` more pods now, but may later. A set that is losing no pod and expects no

@@ -21,8 +21,10 @@ import {
   isReadyPod,
   isRevised,
   nameWithKind,
+  nodeNameOf,
   podsOfService,
   workloadOfPod,
+  workloadRecords,
   workloadsBehind,
 } from './workloads.ts'
 
@@ -30,9 +32,15 @@ import {
 interface Floor {
   readonly kind: 'Majority' | 'Refusal' | 'Webhook' | 'Sick' | 'Starting'
   readonly count: number
+  /** A lower minimum that holds for the pods of one node. */
+  readonly exception?: { readonly node: string; readonly count: number } | undefined
   /** The explanation for users, as the rest of a sentence that begins with the name of the pod that stays. */
   readonly why: string
 }
+
+/** Returns how many Ready pods must remain for this pod to be evicted. */
+export const floorFor = ({ count, exception }: Floor, pod: TrimmedPod): number =>
+  exception?.node === nodeNameOf(pod) ? exception.count : count
 
 export interface PodSet extends Pick<WorkloadHealth, 'ready' | 'available' | 'expected' | 'awaitedSuccessors'> {
   /** The workload or Service, as `Kind namespace/name`. */
@@ -110,19 +118,29 @@ export function majorityOf(facts: RunFacts, workload: Workload): number {
 
 /**
  * Returns the minimum of Ready members that keeps the workload's majority, or undefined if Kobe does not protect that
- * majority or it is already lost. The minimum is lower by the evicted members that the drain does not wait for, which
- * are mostly those that fit only on their own node. Otherwise a node that runs most of the members could never be
- * drained.
+ * majority or it is already lost. If all evicted members that the drain does not wait for have left one node, the
+ * minimum is lower by them for the other members on that node. Otherwise a node that runs most of the members could
+ * never be drained. Members on other nodes can wait until that node is back.
  */
 function majorityFloor(facts: RunFacts, workload: Workload): Floor | undefined {
   const majority = majorityOf(facts, workload)
-  const { baseline, available, awaitedSuccessors, mayBlock } = workloadHealth(facts, workload)
+  const { baseline, ready, available, awaitedSuccessors, mayBlock } = workloadHealth(facts, workload)
   if (majority === 0 || !mayBlock) return undefined
   const whole = available + awaitedSuccessors
   const waiting = Math.max(0, Math.min(baseline, workload.wanted) - whole)
   if (whole + waiting < majority) return undefined
   const why = `keeps the majority of ${workload.name}: repair its other members, or give them all a PodDisruptionBudget`
-  return { kind: 'Majority', count: majority - waiting, why }
+  const origin = workloadRecords(facts.lock)
+    .get(workload.uid)
+    ?.crowdedNodes?.find(
+      ({ name, members }) => members - ready.filter((pod) => nodeNameOf(pod) === name).length >= waiting,
+    )
+  return {
+    kind: 'Majority',
+    count: majority,
+    exception: origin && { node: origin.name, count: majority - waiting },
+    why,
+  }
 }
 
 function refusalFloor(facts: RunFacts, workload: Workload): Floor | undefined {

@@ -5,6 +5,7 @@ import { heldProblem } from '../availability/blocking-pods.ts'
 import { keptProblem } from '../availability/index.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
 import { reasonToGiveBack } from '../availability/proof/live-nodes.ts'
+import { nodesToDrain } from '../availability/workloads.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { isRepeat } from '../batches/signals.ts'
@@ -53,13 +54,20 @@ function whyToWithdraw(facts: RunFacts, member: ClusterNode | undefined): string
     : undefined
 }
 
+const isBlocked = (facts: RunFacts, member: ClusterNode): boolean =>
+  keptProblem(facts, member)?.reason === NodeReason.PodMustStay && heldProblem(facts, [member]) !== undefined
+
 /**
  * Returns true if a pod that must not be evicted blocks the node's drain, while another node of its group could be
  * drained. The pod may have become a blocker only after the batch started. `heldProblem` has to report the node too, so
  * that the next batch does not simply take it again.
+ *
+ * It is also true if an earlier node of the batch is blocked as well. Each of them may keep a member of a database until
+ * the other node is back, so one has to give way.
  */
 function isBlockedBeforeOthers(facts: RunFacts, member: ClusterNode): boolean {
-  if (keptProblem(facts, member)?.reason !== NodeReason.PodMustStay || !heldProblem(facts, [member])) return false
+  if (!isBlocked(facts, member)) return false
+  if (nodesToDrain(facts).find((one) => isBlocked(facts, one)) !== member) return true
   const undrainable = undrainableNodes(facts)
   const candidates = workOf(facts).queue.flatMap((stage) => (stage.group.name === member.group ? stage.candidates : []))
   return candidates.some(({ name }) => !facts.entries.has(name) && !undrainable.has(name))

@@ -2,7 +2,12 @@
 
 import type { Service } from '../../../../api/builtin/core.ts'
 import { containerStatusesOf, type TrimmedPod } from '../../../../api/builtin/pod.ts'
-import { MAX_FLAPPING, MAX_SERVICES, type WorkloadRecord } from '../../../../api/v1alpha1/availability-status.ts'
+import {
+  MAX_CROWDED,
+  MAX_FLAPPING,
+  MAX_SERVICES,
+  type WorkloadRecord,
+} from '../../../../api/v1alpha1/availability-status.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { servicesOf } from '../../../drain/services.ts'
@@ -13,6 +18,7 @@ import { controllerRecords } from '../evicted-pods.ts'
 import { isKeptNow } from '../index.ts'
 import { hasMembers, primaryServices } from '../members.ts'
 import { hasCrashedBefore, isFlapping } from '../pod-health.ts'
+import { majorityOf } from '../pod-sets.ts'
 import { hasSickPod } from '../sick-workloads.ts'
 import { podWebhooks } from '../webhooks.ts'
 import { workloadHealth } from '../workload-health.ts'
@@ -90,9 +96,32 @@ export function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): 
     primaryOf,
     flapping: flapping || undefined,
     flappingPods,
+    crowdedNodes: crowdedNodes(facts, workload, record),
     sick: hasSickPod(facts, workloadHealth(facts, workload)) || hidesSuccessor || undefined,
     ...identityOf(facts, workload),
   })
+}
+
+/**
+ * Returns the drained nodes with several Ready members of the workload, without which the others are no majority. The
+ * list stays as it is while a member is missing, because nothing else shows which node that member has left.
+ */
+function crowdedNodes(
+  facts: RunFacts,
+  workload: Workload,
+  record: WorkloadRecord | undefined,
+): WorkloadRecord['crowdedNodes'] {
+  const majority = majorityOf(facts, workload)
+  if (majority === 0) return undefined
+  const { ready } = workloadHealth(facts, workload)
+  if (ready.length < (record?.ready ?? 0)) return record?.crowdedNodes
+  const crowded = [...Map.groupBy(ready, nodeNameOf)]
+    .map(([name, { length }]) => ({ name, members: length }))
+    .filter(({ name, members }) => leavingNodes(facts).has(name) && members > 1 && ready.length - members < majority)
+  return bounded(
+    crowded.sort((a, b) => a.name.localeCompare(b.name)),
+    MAX_CROWDED,
+  )
 }
 
 function leavingPrimaries(facts: RunFacts, { pods }: Workload, known: readonly string[] = []): string[] | undefined {
