@@ -701,7 +701,8 @@ spec:
                             enum:
                               - EveryPod
                               - Majority
-                            description: Whether the workload or Service had no Ready pod, or no majority of Ready members.
+                              - LoadBalancer
+                            description: "What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs."
                           majority:
                             description: "For `Majority`: how many Ready members form a majority."
                             format: int32

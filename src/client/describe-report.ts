@@ -45,7 +45,7 @@ export function gapsOf({ operation, from, durationMs }: OperationReport): (Span 
     .map(({ name, loses, since, seconds, ongoing, nodes, foreseen }) => {
       const startMs = Math.max(0, Date.parse(since) - Date.parse(from))
       const details = [
-        loses === 'Majority' ? 'no majority' : 'no Ready pod',
+        { EveryPod: 'no Ready pod', Majority: 'no majority', LoadBalancer: 'no pod in its load balancer' }[loses],
         nodes.length > 0 && `during ${nodes.join(', ')}`,
         foreseen !== undefined && (foreseen ? 'foreseen' : 'not foreseen'),
         ongoing && 'not over',

@@ -148,7 +148,7 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
   makeRoom: optional(MakeRoomSchema),
   loadBalancerDelay: optional(
     text(
-      `Minimum time between cordoning a node and taking it down, so that load balancers can stop sending it traffic. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,
+      `Minimum time between excluding a node from load balancers and taking it down, so that they can stop sending it traffic. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,
       DURATION_OR_ZERO,
     ),
   ),

@@ -78,8 +78,8 @@ const GapSchema = object('One outage of a workload or Service.', {
   uid: name('UID of the workload or Service.', { maxLength: 64 }),
   name: title,
   loses: choice(
-    ['EveryPod', 'Majority'],
-    'Whether the workload or Service had no Ready pod, or no majority of Ready members.',
+    ['EveryPod', 'Majority', 'LoadBalancer'],
+    'What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.',
   ),
   majority: optional(count('For `Majority`: how many Ready members form a majority.')),
   workload: optional(name('For a Service: the workload of its last pod.', { maxLength: 400 })),

@@ -6464,9 +6464,9 @@ export interface Operations {
            */
           name: string
           /**
-           * Whether the workload or Service had no Ready pod, or no majority of Ready members.
+           * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
            */
-          loses: 'EveryPod' | 'Majority'
+          loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
           /**
            * For `Majority`: how many Ready members form a majority.
            */
@@ -8152,9 +8152,9 @@ export interface Operations {
              */
             name: string
             /**
-             * Whether the workload or Service had no Ready pod, or no majority of Ready members.
+             * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
              */
-            loses: 'EveryPod' | 'Majority'
+            loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
             /**
              * For `Majority`: how many Ready members form a majority.
              */
@@ -8945,9 +8945,9 @@ export interface Operations {
            */
           name: string
           /**
-           * Whether the workload or Service had no Ready pod, or no majority of Ready members.
+           * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
            */
-          loses: 'EveryPod' | 'Majority'
+          loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
           /**
            * For `Majority`: how many Ready members form a majority.
            */
@@ -9538,9 +9538,9 @@ export interface Operations {
            */
           name: string
           /**
-           * Whether the workload or Service had no Ready pod, or no majority of Ready members.
+           * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
            */
-          loses: 'EveryPod' | 'Majority'
+          loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
           /**
            * For `Majority`: how many Ready members form a majority.
            */
@@ -10129,9 +10129,9 @@ export interface Operations {
              */
             name: string
             /**
-             * Whether the workload or Service had no Ready pod, or no majority of Ready members.
+             * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
              */
-            loses: 'EveryPod' | 'Majority'
+            loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
             /**
              * For `Majority`: how many Ready members form a majority.
              */
@@ -10748,9 +10748,9 @@ export interface Operations {
              */
             name: string
             /**
-             * Whether the workload or Service had no Ready pod, or no majority of Ready members.
+             * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
              */
-            loses: 'EveryPod' | 'Majority'
+            loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
             /**
              * For `Majority`: how many Ready members form a majority.
              */
@@ -11477,9 +11477,9 @@ export interface Operations {
            */
           name: string
           /**
-           * Whether the workload or Service had no Ready pod, or no majority of Ready members.
+           * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
            */
-          loses: 'EveryPod' | 'Majority'
+          loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
           /**
            * For `Majority`: how many Ready members form a majority.
            */
@@ -13232,9 +13232,9 @@ export interface Operations {
              */
             name: string
             /**
-             * Whether the workload or Service had no Ready pod, or no majority of Ready members.
+             * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
              */
-            loses: 'EveryPod' | 'Majority'
+            loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
             /**
              * For `Majority`: how many Ready members form a majority.
              */

@@ -57,7 +57,10 @@ export const trimClaim = trimmer<KubeObject>({
   metadata: { ...IDENTITY, ownerReferences: true, annotations: each([SELECTED_NODE]) },
 })
 export const trimCsiNode = trimmer<CsiNode>({ metadata: IDENTITY, spec: { drivers: each(['name', 'allocatable']) } })
-export const trimService = trimmer<Service>({ metadata: IDENTITY, spec: each(['type', 'selector']) })
+export const trimService = trimmer<Service>({
+  metadata: IDENTITY,
+  spec: each(['type', 'selector', 'externalTrafficPolicy']),
+})
 export const trimNamespace = trimmer<KubeObject>({
   metadata: { ...IDENTITY, labels: true, deletionTimestamp: true, managedFields: { time: true } },
 })

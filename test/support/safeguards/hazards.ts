@@ -3,6 +3,7 @@
 import { AUTOSCALERS } from './autoscalers.ts'
 import { BAD_CHANGES } from './bad-changes.ts'
 import { deployment, type Hazard } from './hazard.ts'
+import { LOAD_BALANCERS } from './load-balancers.ts'
 import { MACHINES } from './machines.ts'
 import { PLACEMENT } from './placement.ts'
 import { WORKLOADS } from './workloads.ts'
@@ -16,6 +17,7 @@ export const HAZARDS = {
   ...PLACEMENT,
   ...WORKLOADS,
   ...MACHINES,
+  ...LOAD_BALANCERS,
   ...AUTOSCALERS,
 } as const satisfies Readonly<Record<string, Hazard>>
 

@@ -11,7 +11,6 @@ import { daemonSet, deployment, type Expectation, type Hazard, statefulSet, type
 const WEB = deployment('web', 2)
 const DATABASE = statefulSet('db', 1, { budget: { name: 'db', spec: { minAvailable: 1 } } })
 const CRITICAL = { priorityClassName: 'system-node-critical', priority: 2_000_001_000 }
-const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers'
 const SUCCEEDS: Expectation = { ends: 'succeeds', keeps: { web: 1 } }
 /** A pod that is not Ready, or a remedy that speaks of one, does not tell the user that the node is the cause. */
 const IS_UNREACHABLE =
@@ -216,24 +215,6 @@ export const MACHINES = {
       })
     },
     expects: () => ({ ends: 'either', keeps: { web: 1 }, names: [/worker-1/] }),
-  },
-  'a load balancer needs time': {
-    apps: [WEB],
-    settings: { loadBalancerDelay: '45s' },
-    begin(cell) {
-      const excludedAt = new Map<string, number>()
-      cell.api.listeners.push(({ object: { kind, metadata } }) => {
-        if (kind !== 'Node') return
-        if (!(EXCLUDED in metadata.labels)) excludedAt.delete(metadata.name)
-        else if (!excludedAt.has(metadata.name)) excludedAt.set(metadata.name, cell.clock.now())
-      })
-      cell.onDown((name) => {
-        // Kobe stores the time in whole seconds.
-        if (cell.clock.now() - (excludedAt.get(name) ?? cell.clock.now()) < 44_000)
-          cell.harm(`${name} went down while load balancers could still send it traffic`)
-      })
-    },
-    expects: () => SUCCEEDS,
   },
   'storage has to rebuild': {
     apps: [WEB],

@@ -766,7 +766,7 @@ spec:
                           type: string
                           default: registry.k8s.io/pause:3.10
                     loadBalancerDelay:
-                      description: "Minimum time between cordoning a node and taking it down, so that load balancers can stop sending it traffic. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise `0s`."
+                      description: "Minimum time between excluding a node from load balancers and taking it down, so that they can stop sending it traffic. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise `0s`."
                       pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
                       maxLength: 15
                       type: string

@@ -13,7 +13,7 @@ export function printGaps(output: CommandContext['output'], { gaps }: Pick<Opera
   const rows = (gaps?.items ?? [])
     .toSorted((a, b) => Date.parse(a.since) - Date.parse(b.since))
     .map(({ name, loses, since, seconds, ongoing, nodes, foreseen }) => [
-      loses === 'Majority' ? `the majority of ${name}` : name,
+      { EveryPod: name, Majority: `the majority of ${name}`, LoadBalancer: `the load balancer of ${name}` }[loses],
       clockTime(since, now),
       `${elapsed(seconds === undefined ? now - Date.parse(since) : seconds * 1000)}${ongoing ? ', not over' : ''}`,
       nodes.join(', ') || '-',

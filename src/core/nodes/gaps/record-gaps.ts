@@ -6,7 +6,7 @@
  * 1. The count of Ready pods of each workload and Service is traced back through the pod events, and replayed with
  *    their times.
  * 2. The gaps of pods whose node has lost power are dated back (`lost-nodes.ts`).
- * 3. Workloads and Services that may have changed without an event are compared with their present state.
+ * 3. Workloads, Services and load balancers that may have changed without an event are compared with their present state.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -21,6 +21,7 @@ import { bounded } from '../state/stored-lists.ts'
 import { type BackdatedGaps, backdatedGaps, type PodEvent, subjectKey } from './lost-nodes.ts'
 import { longestFirst, secondsOf } from './report-gaps.ts'
 import {
+  endangeredLoadBalancers,
   isDismissed,
   mayBeStranded,
   type Subject,
@@ -103,7 +104,11 @@ export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched)
   replay(facts, scheduling, ledger, events ?? [])
   for (const backdated of backdatedGaps(facts, scheduling, history)) ledger.backdate(backdated)
   endGapsThatAreOver(facts, scheduling, ledger)
-  const suspects = [...cutOffSubjects(facts, scheduling), ...(events ? [] : evictedSubjects(facts))]
+  const suspects = [
+    ...cutOffSubjects(facts, scheduling),
+    ...endangeredLoadBalancers(facts),
+    ...(events ? [] : evictedSubjects(facts)),
+  ]
   for (const subject of suspects.filter((one) => !hasEnough(facts, one)))
     ledger.begin(subject, cutOffSince(facts, subject))
   const kept = longestFirst(ledger.closed, facts.now).slice(0, MAX_LISTED)

@@ -77,6 +77,7 @@ export function describeGaps(record: GapRecord | undefined, now: number): string
   return [
     ...titled('Without a Ready pod', totals('EveryPod')),
     ...titled('Without a majority', totals('Majority')),
+    ...titled('Without a pod in its load balancer', totals('LoadBalancer')),
     ...titled('Further gaps', omitted ? [String(omitted)] : []),
     ...titled('Not watched for gaps', blind),
   ]

@@ -12,9 +12,20 @@ import { memoize } from '../../../base/memoize.ts'
 import { ownerName, podsByController } from '../../drain/pod.ts'
 import { podsByService, servicesOf } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { isInLoadBalancers, localServices } from '../availability/load-balancers.ts'
 import { areMembers, hasMembers, majorityAmong, namesMember } from '../availability/members.ts'
 import { kindKey, servesForOtherOwner } from '../availability/other-owners.ts'
-import { findWorkload, nameWithKind, type Workload, workloadNamed } from '../availability/workloads.ts'
+import {
+  findWorkload,
+  isEndpoint,
+  nameWithKind,
+  nodeNameOf,
+  podsOfService,
+  type Workload,
+  workloadNamed,
+  workloadOfPod,
+  workloadRecords,
+} from '../availability/workloads.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
 export interface Subject extends Pick<RecordedGap, 'uid' | 'name' | 'loses' | 'majority' | 'workload'> {
@@ -61,6 +72,27 @@ export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod:
     ),
   ]
 }
+
+const loadBalancerOf = (facts: RunFacts, service: Service): Subject => ({
+  uid: service.metadata.uid,
+  name: nameWithKind('Service', service),
+  loses: 'LoadBalancer',
+  pods: podsOfService(facts, service).filter((pod) => isInLoadBalancers(facts, pod)),
+})
+
+/**
+ * Returns the load balancers that may have lost their last pod although their Service has Ready pods: Kobe has excluded
+ * a node with such a pod, or has moved pods of the Service. No pod event shows that a node has left a load balancer.
+ */
+export const endangeredLoadBalancers = (facts: RunFacts): Subject[] =>
+  localServices(facts).flatMap((service) => {
+    const ready = podsOfService(facts, service).filter(isEndpoint)
+    const isAffected = (pod: TrimmedPod): boolean =>
+      facts.byName.get(nodeNameOf(pod))?.node?.guards?.loadBalancers === 'ours' ||
+      workloadRecords(facts.lock).has(workloadOfPod(facts, pod)?.uid ?? '')
+    const pod = ready.find(isAffected)
+    return pod === undefined ? [] : { ...loadBalancerOf(facts, service), workload: ownerName(pod) }
+  })
 
 function ownerSubjects(facts: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): Subject[] {
   const name = ownerName(pod)
@@ -115,6 +147,7 @@ export function subjectOfGap(
   const service = services.get(gap.uid)
   const workload = workloadNamed(scheduling, gap.workload ?? gap.name)
   if (workload?.wanted === 0) return undefined
+  if (service !== undefined && gap.loses === 'LoadBalancer') return loadBalancerOf(facts, service)
   if (service !== undefined) return { ...gap, pods: podsByService(scheduling).get(service) ?? [] }
   if (workload?.uid === gap.uid) return subjectsOfWorkload(workload).find(({ loses }) => loses === gap.loses)
   // While a custom resource, such as a database, has no pod, only its Service shows that it still exists.

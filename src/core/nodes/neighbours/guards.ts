@@ -2,8 +2,8 @@
  * Sets and removes guards: the labels and annotations with which Kobe keeps other controllers away from a node that it
  * works on.
  *
- * - `loadBalancers` stops traffic to the node. It lasts from the cordon until the node is released, its DaemonSet pods
- *   are back, and its checks pass.
+ * - `loadBalancers` stops traffic to the node. It normally begins with the cordon, and lasts until the node is released,
+ *   its DaemonSet pods are back, and its checks pass.
  * - `scaleDown` keeps the cluster autoscaler from removing the node although it is empty. It normally lasts until the
  *   operation ends. A suspect node keeps it, and so does one that a retirement with `--make-room` has emptied.
  * - `karpenter` does the same for Karpenter, which ignores both the cordon and the cluster autoscaler's annotation.
@@ -20,10 +20,12 @@ import { DEFAULT_LOAD_BALANCER_DELAY } from '../../../api/v1alpha1/managed-clust
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { absentDaemons, awaitedDaemonSets, lostDaemons } from '../availability/daemons.ts'
+import { isNeededByLoadBalancer } from '../availability/load-balancers.ts'
 import type { ClusterNode, Cordon, NodeFacts, NodeGuards } from '../model.ts'
 import { type Guard, type GuardChange, type NodeWrite, nodeFence } from '../state/action.ts'
 import { nodeChecks } from '../state/checks.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import type { NextStep } from '../state/step-view.ts'
 
 export const AUTOSCALER_GUARDS: readonly Guard[] = ['scaleDown', 'karpenter']
 const GUARDS: readonly Guard[] = ['loadBalancers', ...AUTOSCALER_GUARDS]
@@ -73,13 +75,20 @@ export function renderGuards({ add = [], remove = [], excludeFor }: GuardChange,
   }
 }
 
+/**
+ * Returns the guards that a node in progress should have by now. A node that a load balancer needs stays in it until its
+ * pod has a successor elsewhere, and at most until the drain ends (`awaitLoadBalancers`).
+ */
+export const dueGuards = (facts: RunFacts, { name }: NodeFacts): readonly Guard[] =>
+  isNeededByLoadBalancer(facts, name) ? AUTOSCALER_GUARDS : GUARDS
+
 /** Returns the wanted guards that the node lacks, or undefined if it has them all. */
-export function missingGuards({ guards }: NodeFacts, wanted = GUARDS): { add: Guard[] } | undefined {
+export function missingGuards({ guards }: NodeFacts, wanted: readonly Guard[]): { add: Guard[] } | undefined {
   const add = wanted.filter((guard) => guards?.[guard] === 'none')
   return add.length === 0 ? undefined : { add }
 }
 
-export function guardNode(node: NodeFacts, wanted = GUARDS): NodeWrite | undefined {
+export function guardNode(node: NodeFacts, wanted: readonly Guard[]): NodeWrite | undefined {
   const missing = missingGuards(node, wanted)
   return missing && { kind: 'GuardNode', ...nodeFence(node), ...missing }
 }
@@ -152,10 +161,12 @@ export function excludingDaemons(facts: RunFacts, { name, node }: ClusterNode): 
 }
 
 /**
- * Returns a message while a drained node has to wait for load balancers to stop sending it traffic, or undefined once
- * the delay is over. A node that is not Ready does not wait, because it gets no traffic anyway.
+ * Returns the step that takes a drained node out of the load balancers, or waits for them to stop sending it traffic.
+ * Returns undefined once the delay is over. A node that is not Ready does not wait, because it gets no traffic anyway.
  */
-export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: ClusterNode): string | undefined {
+export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: ClusterNode): NextStep | undefined {
+  const action = node && guardNode(node, ['loadBalancers'])
+  if (action !== undefined) return { step: 'Draining', beforeStop: true, action }
   const { loadBalancers, excludedAt } = node?.guards ?? {}
   if (!node?.ready || loadBalancers !== 'ours' || excludedAt === undefined) return undefined
   const byDefault = observed.scheduling?.services?.some((one) => one.spec?.type === 'LoadBalancer')
@@ -163,5 +174,6 @@ export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: 
     : '0s'
   const delayMs = parseDuration(spec.drain.loadBalancerDelay ?? byDefault) ?? 0
   if (delayMs === 0 || now >= excludedAt + delayMs) return undefined
-  return `load balancers get ${formatDuration(delayMs)} from the cordon to take it out (drain.loadBalancerDelay)`
+  const waits = `load balancers get ${formatDuration(delayMs)} to take it out (drain.loadBalancerDelay)`
+  return { step: 'Draining', beforeStop: true, waits }
 }

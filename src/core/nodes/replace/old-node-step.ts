@@ -75,7 +75,7 @@ const etcdMemberOf = ({ observed }: RunFacts, entry: BatchNode): EtcdMemberFacts
 function evacuate(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
   const { node } = member
   if (node === undefined) return undefined
-  const cordon = beforeCordon(facts, member) ?? markAndCordon(entry, node)
+  const cordon = beforeCordon(facts, member) ?? markAndCordon(facts, entry, node)
   if (cordon !== undefined) return cordon
   const drain = drainStep(facts, member)
   const action = labelNode(node, drain === undefined ? 'drained' : 'draining')

@@ -120,6 +120,5 @@ function afterDrain(facts: RunFacts, member: ClusterNode): NextStep | undefined 
   if (returned !== undefined) return returned
   const unproven = nodesAwaitingProof(facts).includes(member) ? reasonToStayUp(facts) : undefined
   if (unproven !== undefined) return { step: 'Draining', beforeStop: true, waits: unproven.message, forPods: true }
-  const waits = awaitLoadBalancers(facts, member)
-  return waits === undefined ? afterDrainHooks(facts, member) : { step: 'Draining', beforeStop: true, waits }
+  return awaitLoadBalancers(facts, member) ?? afterDrainHooks(facts, member)
 }

@@ -38,10 +38,10 @@ const hasLostCordon = (view: StepView): boolean => view.member?.node?.cordon ===
  * Cordons the node again if somebody has uncordoned it and its next step would only wait. The cordon is also restored
  * before a failed command is recorded, because that node has to stay cordoned.
  */
-export function withCordon(view: StepView): StepView {
+export function withCordon(facts: RunFacts, view: StepView): StepView {
   const { entry, member, action, change } = view
   if (member?.node === undefined || !hasLostCordon(view) || action || (change && !member.node.keepsCordon)) return view
-  const next = markAndCordon(entry, member.node)
+  const next = markAndCordon(facts, entry, member.node)
   return next === undefined ? view : { entry, member, ...next }
 }
 

@@ -22,9 +22,9 @@ import { displacedPods } from '../availability/evicted-pods.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
-import { excludeForDaemons, excludeForNodeChecks, guardNode, missingGuards } from '../neighbours/guards.ts'
+import { dueGuards, excludeForDaemons, excludeForNodeChecks, guardNode, missingGuards } from '../neighbours/guards.ts'
 import type { CommandFacts, MachineFacts } from '../provider-facts.ts'
-import { nodeFence, releaseNode } from '../state/action.ts'
+import { type Guard, nodeFence, releaseNode } from '../state/action.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
 import { completedRestart, restartIdOf } from '../state/restart.ts'
@@ -122,7 +122,7 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): 
   const kept = giveBack(facts, entry, member)
   if (kept !== undefined) return kept
   const preparation =
-    awaitMachine(facts, member, 'Claimed') ?? beforeCordon(facts, member) ?? markAndCordon(entry, member.node)
+    awaitMachine(facts, member, 'Claimed') ?? beforeCordon(facts, member) ?? markAndCordon(facts, entry, member.node)
   return preparation === undefined ? drainThenTakeDown(facts, entry, on) : { ...preparation, beforeStop: true }
 }
 
@@ -130,9 +130,10 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): 
  * Returns the next write that marks, cordons and guards the node, or undefined once all are in place. The guards
  * against load balancers and autoscalers are set with the cordon, or on their own if the node was cordoned already.
  */
-export function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | undefined {
-  const action = guardNode(node)
-  return takeNode(entry, node) ?? (action && { step: 'Cordoning', action })
+export function markAndCordon(facts: RunFacts, entry: BatchNode, node: NodeFacts): NextStep | undefined {
+  const guards = dueGuards(facts, node)
+  const action = guardNode(node, guards)
+  return takeNode(entry, node, guards) ?? (action && { step: 'Cordoning', action })
 }
 
 /**
@@ -140,7 +141,7 @@ export function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | und
  * comes first, so that a node that this step has cordoned always has it. A node that someone else has cordoned gets no
  * mark.
  */
-function takeNode(entry: BatchNode, node: NodeFacts): NextStep | undefined {
+function takeNode(entry: BatchNode, node: NodeFacts, guards: readonly Guard[]): NextStep | undefined {
   if (node.cordon === 'foreign') {
     if (node.mark === undefined) return undefined
     return { step: 'Marking', action: releaseNode(node) }
@@ -149,7 +150,7 @@ function takeNode(entry: BatchNode, node: NodeFacts): NextStep | undefined {
   if (node.mark !== bootId || node.markFromEarlierRun)
     return { step: 'Marking', action: { kind: 'MarkNode', ...nodeFence(node), bootId } }
   if (node.cordon === 'none')
-    return { step: 'Cordoning', action: { kind: 'CordonNode', ...nodeFence(node), ...missingGuards(node) } }
+    return { step: 'Cordoning', action: { kind: 'CordonNode', ...nodeFence(node), ...missingGuards(node, guards) } }
   return undefined
 }
 
@@ -166,7 +167,7 @@ function whileStopped(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): N
   if (hasRestarted(entry, on.member) && node.ready)
     return { step: 'Verifying', waits: 'the provider reports it as stopped, but its Node is Ready with a new boot ID' }
   // The stopped node is cordoned before it is started, so that no pod is scheduled on it before it is verified.
-  return markAndCordon(entry, node) ?? bringUp(facts, entry, on)
+  return markAndCordon(facts, entry, node) ?? bringUp(facts, entry, on)
 }
 
 /**

@@ -43,7 +43,7 @@ import { withRefusal } from './refused-writes.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
   const fatal = reasonToYield(facts.observed) ?? unplannedOutage(facts.observed) ?? growingPool(facts)
-  const steps = batch.nodes.map((entry) => withRefusal(facts, withCordon(nextStepOf(facts, entry))))
+  const steps = batch.nodes.map((entry) => withRefusal(facts, withCordon(facts, nextStepOf(facts, entry))))
   const pauses = (): Problem[] => preflight(facts, membersOf(steps))
   const views = steps
     .map(

@@ -20,7 +20,7 @@ import { type NextStep, type StepView, withoutSkipping } from '../state/step-vie
  */
 export function emptying(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep | undefined {
   if (member?.node === undefined) return undefined
-  const next = beforeCordon(facts, member) ?? markAndCordon(entry, member.node) ?? drainStep(facts, member)
+  const next = beforeCordon(facts, member) ?? markAndCordon(facts, entry, member.node) ?? drainStep(facts, member)
   return next && withoutSkipping(next)
 }
 

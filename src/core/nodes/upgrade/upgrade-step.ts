@@ -69,7 +69,7 @@ function nextStep(facts: RunFacts, entry: BatchNode, on: UpgradingNode): NextSte
   if (entry.upgrade !== 'Cluster' && isAtVersion(member, version)) return verify(facts, member)
   if (entry.upgrade === 'Cluster' && machine.clusterStepDone) return { step: 'Upgrading', change: { upgrade: 'Node' } }
   if (failure !== undefined && isPermanent(failure)) return refusedStep(failure)
-  const preparation = beforeCordon(facts, member) ?? markAndCordon(entry, node) ?? drainStep(facts, member)
+  const preparation = beforeCordon(facts, member) ?? markAndCordon(facts, entry, node) ?? drainStep(facts, member)
   if (entry.upgrade === undefined) return begin(facts, entry, on, preparation)
   return preparation === undefined ? callProvider(facts, entry, on) : afterBeginning(preparation)
 }

@@ -100,7 +100,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   },
   {
     flags: '--load-balancer-delay <duration>',
-    description: 'minimum time between the cordon and the command, as in drain.loadBalancerDelay',
+    description: 'how long a node is out of the load balancers before its command runs, as in drain.loadBalancerDelay',
   },
   {
     flags: '--make-room',
