@@ -2480,6 +2480,16 @@ spec:
                         required:
                           - uid
                           - name
+                    hostFolders:
+                      description: The `hostPath` folders that moved pods could write to, on machines that the operation ends.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: The folder, its workload and its node.
+                        minLength: 1
+                        maxLength: 512
+                        type: string
                     forcedPods:
                       description: The first 500 pods that a forced drain deletes despite a disruption budget.
                       x-kubernetes-list-type: map

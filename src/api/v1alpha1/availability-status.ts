@@ -191,6 +191,13 @@ export const AVAILABILITY_FIELDS = {
       LIMIT,
     ),
   ),
+  hostFolders: optional(
+    list(
+      'The `hostPath` folders that moved pods could write to, on machines that the operation ends.',
+      name('The folder, its workload and its node.', { maxLength: 512 }),
+      LIMIT,
+    ),
+  ),
   forcedPods: optional(
     keyedList(
       'The first 500 pods that a forced drain deletes despite a disruption budget.',

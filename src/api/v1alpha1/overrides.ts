@@ -30,8 +30,10 @@ export const OverridesSchema = object(
     ),
     discardVolumes: optional(
       list(
-        'PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.',
-        name('Name of a PersistentVolume.', { maxLength: 253 }),
+        'The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.',
+        name('The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.', {
+          maxLength: 317,
+        }),
         { minItems: 1, maxItems: 512 },
       ),
     ),

@@ -32,7 +32,8 @@ export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   },
   {
     flags: '--discard-volume <name>',
-    description: 'accept losing the data of this PersistentVolume with its machine; may be repeated',
+    description:
+      'accept losing the data of this PersistentVolume, or the hostPath folders of the StatefulSet NAMESPACE/NAME, with its machine; may be repeated',
     repeatable: true,
   },
 ]

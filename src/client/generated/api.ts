@@ -5211,12 +5211,12 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
          *
-         * Items: Name of a PersistentVolume.
+         * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
          */
         discardVolumes?: string[]
         /**
@@ -6280,12 +6280,12 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
          *
-         * Items: Name of a PersistentVolume.
+         * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
          */
         discardVolumes?: string[]
         /**
@@ -6891,12 +6891,12 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
          *
-         * Items: Name of a PersistentVolume.
+         * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
          */
         discardVolumes?: string[]
         /**
@@ -6996,12 +6996,12 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
          *
-         * Items: Name of a PersistentVolume.
+         * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
          */
         discardVolumes?: string[]
         /**
@@ -8579,12 +8579,12 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+           * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
            *
            * @minItems 1
            * @maxItems 512
            *
-           * Items: Name of a PersistentVolume.
+           * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
            */
           discardVolumes?: string[]
           /**
@@ -8754,12 +8754,12 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
          *
-         * Items: Name of a PersistentVolume.
+         * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
          */
         discardVolumes?: string[]
         /**
@@ -9372,12 +9372,12 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
          *
-         * Items: Name of a PersistentVolume.
+         * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
          */
         discardVolumes?: string[]
         /**
@@ -9965,12 +9965,12 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
          *
-         * Items: Name of a PersistentVolume.
+         * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
          */
         discardVolumes?: string[]
         /**
@@ -10556,12 +10556,12 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+           * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
            *
            * @minItems 1
            * @maxItems 512
            *
-           * Items: Name of a PersistentVolume.
+           * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
            */
           discardVolumes?: string[]
           /**
@@ -11175,12 +11175,12 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+           * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
            *
            * @minItems 1
            * @maxItems 512
            *
-           * Items: Name of a PersistentVolume.
+           * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
            */
           discardVolumes?: string[]
           /**
@@ -11904,12 +11904,12 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
          *
-         * Items: Name of a PersistentVolume.
+         * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
          */
         discardVolumes?: string[]
         /**
@@ -13655,12 +13655,12 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+           * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
            *
            * @minItems 1
            * @maxItems 512
            *
-           * Items: Name of a PersistentVolume.
+           * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
            */
           discardVolumes?: string[]
           /**

@@ -8,6 +8,7 @@ import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { DISRUPTION_ANNOTATIONS, saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
 import { DAEMON_EVICTION_ANNOTATIONS } from '../../core/nodes/run/stop-daemons.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
+import { hostFoldersOf } from '../../core/placement/host-folders.ts'
 import { INLINE_DISKS } from '../../core/placement/model.ts'
 import { hardSpreadOf } from '../../core/placement/topology-spread.ts'
 import { each, type Fields, type Share, select } from './select-fields.ts'
@@ -20,7 +21,8 @@ const CONTAINER = {
 } as const
 const VOLUME_SOURCES: Fields = {
   emptyDir: { medium: true },
-  ...each(['ephemeral', 'hostPath', 'nfs', ...INLINE_DISKS], {}),
+  hostPath: true,
+  ...each(['ephemeral', 'nfs', ...INLINE_DISKS], {}),
   persistentVolumeClaim: true,
 }
 const EXIT = { terminated: { exitCode: true } } as const
@@ -98,6 +100,12 @@ const RESTARTED_STATUS_FIELDS: Fields = {
 /** The condition fields kept of a pod that is not Ready. They include the time at which it stopped being Ready. */
 const UNREADY_CONDITIONS: Fields = { conditions: each(['type', 'status', 'reason', 'lastTransitionTime']) }
 
+/** The spec fields kept of a pod that can write to a folder of its node. Other pods drop their mounts, whose names differ in each pod. */
+const withMounts = (spec: Fields): Fields => ({
+  ...spec,
+  ...each(['containers', 'initContainers'], { ...CONTAINER, volumeMounts: each(['name', 'readOnly']) }),
+})
+
 const MAX_SHARED = 20_000
 
 /**
@@ -126,7 +134,7 @@ export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
     const fields = pod.spec?.nodeName ? POD_FIELDS : PENDING_POD_FIELDS
     return {
       metadata: select(pod.metadata, fields.metadata, share),
-      spec: select(withoutRoutine(pod), fields.spec, share),
+      spec: select(withoutRoutine(pod), hostFoldersOf(pod).length > 0 ? withMounts(fields.spec) : fields.spec, share),
       status: share(
         select(
           pod.status,

@@ -10,7 +10,7 @@ import {
 import type { NodeSelectorTerm } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import type { SchedulingFacts } from './model.ts'
-import { describeOnlyCopies, onlyCopiesOn, SELECTED_NODE, unlocatedVolumes } from './only-copies.ts'
+import { describeOnlyCopies, onlyCopiesOn, SELECTED_NODE } from './only-copies.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
 const nodes = ['n1', 'n2'].map((name) =>
@@ -30,12 +30,24 @@ const anywhere = boundVolume('pv', 'data', {
   local: { path: '/data' },
   nodeAffinity: { required: requiring('os', 'linux') },
 })
+const retained = {
+  ...local,
+  spec: { ...local.spec, persistentVolumeReclaimPolicy: 'Retain' },
+  status: { phase: 'Released' },
+}
+const orphaned = boundVolume('pv', 'data', {
+  local: { path: '/data' },
+  nodeAffinity: { required: requiring('lvm', 'gone') },
+})
 
 test.each<[string, SchedulingFacts, string[]]>([
   ['a local volume that no pod uses', factsOf(local), ['n1']],
   ['a local volume whose phase is not written yet', factsOf({ ...local, status: { phase: 'Available' } }), ['n1']],
   ['a local volume whose Node was deleted', factsOf(local, { nodes: [] }), ['n1']],
   ['a released volume', factsOf({ ...local, status: { phase: 'Released' } }), []],
+  ['a retained volume', factsOf(retained), ['n1']],
+  ['a hostPath volume without a pod', factsOf(hostPath), ['n1', 'n2']],
+  ['a local volume whose label no node has any more', factsOf(orphaned), []],
   ['a local volume that any node may hold', factsOf(anywhere), ['n1', 'n2']],
   ['such a volume with its pod', factsOf(anywhere, { pods: [user] }), ['n1']],
   ['a CSI volume tied to a hostname', factsOf(csi(requiring(HOSTNAME, 'n1'))), ['n1']],
@@ -79,5 +91,7 @@ test('volume, claim and pod are named without a list of claims', () => {
 
 test('volumes that cannot be listed or located are not taken for none', () => {
   expect(onlyCopiesOn(schedulingFacts({ nodes, volumes: undefined }), 'n1')).toBeUndefined()
-  expect(unlocatedVolumes(factsOf(hostPath))).toEqual(['pv'])
+  expect(describeOnlyCopies(onlyCopiesOn(factsOf(hostPath), 'n2') ?? [])).toBe(
+    'n2 may hold the only copy of volume pv (claim default/data)',
+  )
 })

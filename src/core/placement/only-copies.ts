@@ -1,5 +1,6 @@
 /**
- * Finds the bound PersistentVolumes whose data is on a single machine, and the node of each:
+ * Finds the data that is on a single machine, and its node. That is the data of bound or retained PersistentVolumes,
+ * and the `hostPath` folders of a StatefulSet's pods:
  *
  *   `local` or `hostPath`  -> the node that its affinity selects; if that leaves a choice, the node where it is or was used
  *   any other kind         -> the node whose name or ID its affinity requires, unless the affinity also names another node
@@ -11,10 +12,10 @@ import type { NodeSelectorTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import { controllerOf } from '../../api/resource.ts'
 import { memoize } from '../../base/memoize.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import { someOf } from '../../base/some-of.ts'
 import { claimsOf, ephemeralClaimsOf, podName } from '../drain/pod.ts'
 import { identifies } from './future-nodes.ts'
+import { hostFoldersOf } from './host-folders.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { HOSTNAME_LABEL, NAME_FIELD, termMatches } from './node-affinity.ts'
 import { append } from './pod-index.ts'
@@ -24,16 +25,17 @@ import { boundClaimOf } from './snapshot.ts'
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node'
 
 export interface OnlyCopy {
-  /** The `namespace/name` of the PersistentVolumeClaim. */
-  readonly claim: string
+  /** The name by which the user can give up the data: that of the PersistentVolume, or the `namespace/name` of the StatefulSet. */
   readonly volume: string
+  /** What the data is, for messages. */
+  readonly title: string
   readonly node: string
-  /** The `namespace/name` of a pod that mounts the volume. */
-  readonly pod?: string
+  /** Set if nothing says which node has the data, so that it may be any. */
+  readonly isUnlocated?: true
 }
 
 interface Located extends Omit<OnlyCopy, 'node'> {
-  /** The nodes that may have the volume's data. The list is empty if its location is unknown. */
+  /** The nodes that may have the volume's data. The list is empty if it may be on any node. */
   readonly nodes: readonly string[]
   /** Whether each of the nodes has a copy of the data. If not, any one of them may have the only copy. */
   readonly replicated: boolean
@@ -49,35 +51,16 @@ export function onlyCopiesOn(
   alsoLeaving: readonly string[] = [],
 ): OnlyCopy[] | undefined {
   if (facts.volumes === undefined) return undefined
-  return (locationsOf(facts).get(node) ?? [])
+  const locations = locationsOf(facts)
+  return [...(locations.get(node) ?? []), ...(locations.get(undefined) ?? [])]
     .filter(({ nodes, replicated }) => !replicated || nodes.every((one) => one === node || alsoLeaving.includes(one)))
-    .map(({ claim, volume, pod }) => omitUndefined<OnlyCopy>({ claim, volume, node, pod }))
+    .map(({ volume, title, nodes }) => ({ volume, title, node, ...(nodes.length === 0 && { isUnlocated: true }) }))
 }
-
-/**
- * Returns the Released volumes on these nodes whose data was retained after their claim was deleted. They do not block
- * a node's removal, because such volumes accumulate until nearly any node may have one.
- */
-export function retainedOn(facts: SchedulingFacts, nodes: readonly string[]): OnlyCopy[] {
-  const volumes = (facts.volumes ?? [])
-    .filter(({ spec, status }) => status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain')
-    .map((volume) => ({ ...volume, status: { phase: 'Bound' } }))
-  const retained = { ...facts, volumes, pods: [], claims: [] }
-  return nodes.flatMap((node) => onlyCopiesOn(retained, node, nodes) ?? [])
-}
-
-/**
- * Returns the names of the bound `local` and `hostPath` volumes whose node Kobe cannot find, such as those with no node
- * affinity and no pod.
- */
-export const unlocatedVolumes = (facts: SchedulingFacts): string[] =>
-  (locationsOf(facts).get(undefined) ?? []).map(({ volume }) => volume)
 
 export function describeOnlyCopies(copies: readonly OnlyCopy[]): string {
-  const one = ({ claim, volume, pod }: OnlyCopy): string =>
-    `volume ${volume} (claim ${claim}${pod === undefined ? '' : `, pod ${pod}`})`
-  return [...Map.groupBy(copies, ({ node }) => node)]
-    .map(([node, own]) => `${node} holds the only copy of ${someOf(own.map(one))}`)
+  const subjectOf = ({ node, isUnlocated }: OnlyCopy): string => `${node} ${isUnlocated ? 'may hold' : 'holds'}`
+  return [...Map.groupBy(copies, subjectOf)]
+    .map(([subject, own]) => `${subject} the only copy of ${someOf(own.map(({ title }) => title))}`)
     .join('; ')
 }
 
@@ -88,15 +71,34 @@ const locationsOf = memoize(locateAll)
 
 function locateAll(facts: SchedulingFacts): Locations {
   const byNode = new Map<string | undefined, Located[]>()
-  const candidates = (facts.volumes ?? []).filter(({ spec }) => spec?.local ?? spec?.hostPath ?? spec?.nodeAffinity)
-  if (candidates.length === 0) return byNode
-  const locate = createLocator(facts)
-  for (const volume of candidates.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))) {
-    const located = locate(volume)
-    if (located === undefined) continue
+  for (const located of [...locateVolumes(facts), ...facts.pods.flatMap(foldersOfMember)])
     for (const node of located.nodes.length === 0 ? [undefined] : located.nodes) append(byNode, node, located)
-  }
   return byNode
+}
+
+/** Returns the data that a StatefulSet's pod keeps in folders of its node. Other workloads expect to start anywhere without theirs. */
+function foldersOfMember(pod: TrimmedPod): Located[] {
+  const owner = controllerOf(pod)
+  const folders = owner?.kind === 'StatefulSet' ? hostFoldersOf(pod) : []
+  if (folders.length === 0 || !pod.spec?.nodeName) return []
+  const title = `the hostPath ${folders.join(' and ')} of pod ${podName(pod)}`
+  return [{ volume: `${pod.metadata.namespace}/${owner?.name}`, title, nodes: [pod.spec.nodeName], replicated: false }]
+}
+
+function locateVolumes(facts: SchedulingFacts): Located[] {
+  const candidates = (facts.volumes ?? []).filter(({ spec }) => spec?.local ?? spec?.hostPath ?? spec?.nodeAffinity)
+  if (candidates.length === 0) return []
+  const locate = createLocator(facts)
+  return candidates.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1)).flatMap((one) => locate(one) ?? [])
+}
+
+/** Returns a volume whose claim is deleted, if its owner has asked to keep the data beyond that. */
+function locateRetained(volume: PersistentVolume, nodesOf: NodeFinder): Located | undefined {
+  const { metadata, spec, status } = volume
+  const isRetained = status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain'
+  const place = isRetained ? placeOf(volume, nodesOf, []) : undefined
+  const title = `volume ${metadata.name} (Released, with the reclaim policy Retain)`
+  return place && { ...place, volume: metadata.name, title }
 }
 
 function createLocator(facts: SchedulingFacts): (volume: PersistentVolume) => Located | undefined {
@@ -106,7 +108,7 @@ function createLocator(facts: SchedulingFacts): (volume: PersistentVolume) => Lo
   const nodesOf = createNodeFinder(facts.nodes)
   return (volume) => {
     const claim = boundClaimOf(volume)
-    if (claim === undefined) return undefined
+    if (claim === undefined) return locateRetained(volume, nodesOf)
     const pods = users.get(claim) ?? []
     const object = claims.get(claim)
     if (pods.flatMap(ephemeralClaimsOf).includes(claim) || (object && controllerOf(object)?.kind === 'Pod'))
@@ -114,7 +116,8 @@ function createLocator(facts: SchedulingFacts): (volume: PersistentVolume) => Lo
     const used = [...pods.map(({ spec }) => spec?.nodeName), object?.metadata.annotations?.[SELECTED_NODE]]
     const place = placeOf(volume, nodesOf, used)
     const [pod] = pods.map(podName).toSorted()
-    return place && omitUndefined<Located>({ ...place, claim, volume: volume.metadata.name, pod })
+    const { name } = volume.metadata
+    return place && { ...place, volume: name, title: `volume ${name} (claim ${claim}${pod ? `, pod ${pod}` : ''})` }
   }
 }
 
@@ -130,6 +133,8 @@ function placeOf(
   const selected = [...new Set(existing.length > 0 ? existing : terms.flatMap(namesIn))]
   if (!isOnDisk) return selected.length === 0 ? undefined : { nodes: selected, replicated: true }
   const usedOn = [...new Set(used.flatMap((node) => node || []))]
+  // An affinity that matches no node shows that the data's node is gone. Without an affinity, the data may be on any node.
+  if (terms.length > 0 && selected.length + usedOn.length === 0) return undefined
   return { nodes: selected.length === 1 || usedOn.length === 0 ? selected : usedOn, replicated: false }
 }
 

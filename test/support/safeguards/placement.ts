@@ -2,11 +2,12 @@
 
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
+import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
 import { isReady, type Stored } from '../../explore/clusters/api-server.ts'
 import { requesting } from '../../explore/clusters/full-nodes.ts'
 import { bindOnlyCopy, VOLUME } from '../../explore/clusters/only-copy.ts'
 import type { Cell } from './cell.ts'
-import { byFate, daemonSet, deployment, type Expectation, type Hazard, type Traits } from './hazard.ts'
+import { byFate, daemonSet, deployment, type Expectation, type Hazard, statefulSet, type Traits } from './hazard.ts'
 
 const SSD = { 'example.com/disk': 'ssd' }
 const DEDICATED = { key: 'example.com/dedicated', effect: 'NoSchedule' }
@@ -30,6 +31,11 @@ const needsLabel = (way: Traits): Expectation =>
 
 const keepsData = ({ fate }: Traits): Expectation =>
   fate === 'returns' ? { ends: 'succeeds' } : { ends: 'stops', spares: ['worker-1'], names: [new RegExp(VOLUME)] }
+
+const mounting = (path: string, readOnly = false) => ({
+  volumes: [{ name: 'data', hostPath: { path } }],
+  containers: [{ name: 'main', image: 'main', volumeMounts: [{ name: 'data', mountPath: '/data', readOnly }] }],
+})
 
 /** Two soft taints outweigh the one with which Kobe steers pods away from a drained node. */
 function repelOthers(cell: Cell): void {
@@ -170,6 +176,42 @@ export const PLACEMENT = {
     apps: [deployment('web', 2)],
     begin: ({ api }) => bindOnlyCopy(api, 'worker-1'),
     expects: keepsData,
+  },
+  'a node holds a retained volume': {
+    apps: [deployment('web', 2)],
+    begin({ api }) {
+      bindOnlyCopy(api, 'worker-1')
+      api.delete(VOLUME_CLAIMS, { namespace: 'default', name: VOLUME })
+      api.patch(PERSISTENT_VOLUMES, { name: VOLUME }, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })
+      api.patch(PERSISTENT_VOLUMES, { name: VOLUME }, { status: { phase: 'Released' } }, { subresource: 'status' })
+    },
+    expects: keepsData,
+  },
+  'a database writes to a folder of its node': {
+    apps: [statefulSet('db', 1, { pod: mounting('/data/db') })],
+    expects: ({ fate }) =>
+      fate === 'returns'
+        ? { ends: 'succeeds' }
+        : {
+            ends: 'stops',
+            spares: ['worker-1'],
+            keeps: { db: 1 },
+            names: [/\/data\/db.*--discard-volume default\/db/],
+          },
+  },
+  'folders of a node hold no machine': {
+    apps: [
+      statefulSet('db', 1, { pod: mounting('/data/db') }),
+      statefulSet('reader', 1, { pod: mounting('/data/models', true) }),
+      statefulSet('logger', 1, { pod: mounting('/var/log/app') }),
+      deployment('cache', 1, { pod: mounting('/mnt/cache') }),
+    ],
+    settings: { overrides: { discardVolumes: ['default/db'] } },
+    expects({ fate }) {
+      const named = fate === 'returns' ? [] : [/\/mnt\/cache of Deployment default\/cache on worker-1/]
+      const neverSays = fate === 'returns' ? /hostPath/ : /\/data\/models|\/var\/log/
+      return { ends: 'succeeds', reports: named, foretells: named, neverSays }
+    },
   },
   'a volume is bound during the drain': {
     apps: [deployment('web', 2, { script: { 'stop-delay': '8s' } })],

@@ -149,15 +149,15 @@ spec:
                         maxLength: 317
                         type: string
                     discardVolumes:
-                      description: PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+                      description: The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
                       x-kubernetes-list-type: atomic
                       minItems: 1
                       maxItems: 512
                       type: array
                       items:
-                        description: Name of a PersistentVolume.
+                        description: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
                         minLength: 1
-                        maxLength: 253
+                        maxLength: 317
                         type: string
                     ignoreLocks:
                       description: "For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock."

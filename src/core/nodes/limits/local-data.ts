@@ -3,11 +3,13 @@
  * volume. Destroy operations are exempt.
  */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { claimsOf, podName } from '../../drain/pod.ts'
-import { describeOnlyCopies, type OnlyCopy, onlyCopiesOn, retainedOn } from '../../placement/only-copies.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { claimsOf, ownerName, podName } from '../../drain/pod.ts'
+import { hostFoldersOf } from '../../placement/host-folders.ts'
+import { describeOnlyCopies, type OnlyCopy, onlyCopiesOn } from '../../placement/only-copies.ts'
 import { boundClaimOf } from '../../placement/snapshot.ts'
-import type { Note } from '../../plan.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { overridesOf } from '../state/overrides.ts'
@@ -58,13 +60,14 @@ export function dataProblem(observed: NodesObserved, going: readonly ClusterNode
   return { reason: NodeReason.NoData, message }
 }
 
-/** Returns a warning about the released volumes with the reclaim policy Retain that would be lost with these nodes. */
-export function retainedDataNotes(observed: NodesObserved, nodes: readonly string[]): Note[] {
-  const copies = observed.scheduling && terminates(observed) ? retainedOn(observed.scheduling, nodes) : []
-  if (copies.length === 0) return []
-  const message = `released volumes with the reclaim policy Retain are lost with their machine: ${describeOnlyCopies(copies)}`
-  return [note(NodeReason.LocalData, message, 'Warning')]
-}
+/**
+ * Describes the `hostPath` folders that these pods can write to and leave behind, if their machines end. They hold no
+ * machine unless they are a StatefulSet's, because many are only caches.
+ */
+export const foldersLeftBehind = (observed: NodesObserved, pods: readonly TrimmedPod[]): string[] =>
+  (terminates(observed) ? pods.filter(needsNewPlace) : []).flatMap((pod) =>
+    hostFoldersOf(pod).map((folder) => `${folder} of ${ownerName(pod)} on ${pod.spec?.nodeName}`),
+  )
 
 /**
  * Returns the `namespace/name` of the pods that mount a volume which the user has chosen to discard. They are not

@@ -13,6 +13,7 @@ import { needsNewPlace } from '../../drain/filters.ts'
 import { hasEmptyDirOnDisk, ownerName } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
 import { servicesOf } from '../../drain/services.ts'
+import { hostFoldersOf } from '../../placement/host-folders.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { startsFirst } from '../availability/start-first.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
@@ -129,6 +130,12 @@ export function checkCluster(observed: Observed, now: number, selector?: NodeSel
       ...about(
         'whether these need the data in their emptyDir volumes, which a drain deletes',
         pods.filter((pod) => needsNewPlace(pod) && hasEmptyDirOnDisk(pod)).map(ownerName),
+      ),
+      ...about(
+        'whether these need the data in their hostPath folders, which a drain leaves behind and which ends with the machine',
+        pods
+          .filter(needsNewPlace)
+          .flatMap((pod) => hostFoldersOf(pod).map((folder) => `${ownerName(pod)} (${folder})`)),
       ),
     ],
   }

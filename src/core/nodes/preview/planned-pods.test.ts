@@ -8,7 +8,6 @@ import {
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
 import {
-  boundVolume,
   localVolume,
   placementNode,
   placementPod,
@@ -78,27 +77,24 @@ test("no pod waits for a node under somebody else's cordon", () => {
   expect(movesOf(plan({ nodes, pods }, {}, workers))).toEqual(['w1 DoesNotFit undefined'])
 })
 
-test('a released volume that was retained is named where its machine would be terminated', () => {
+test('a released volume that was retained keeps its machine from being terminated', () => {
   const released = (name: string, persistentVolumeReclaimPolicy: string) => {
     const volume = localVolume(name, 'w2', name)
     return { ...volume, spec: { ...volume.spec, persistentVolumeReclaimPolicy }, status: { phase: 'Released' } }
   }
   const volumes = [released('kept', 'Retain'), released('scratch', 'Delete')]
-  const rotation = plan({ volumes }, { strategy: 'Replace' })
-  expect(notesOf(rotation)).toContainEqual(
-    expect.stringMatching(/Retain .*w2 holds the only copy of volume kept \(claim default\/kept\)$/),
-  )
-  expect(rotation.leftOut).toEqual([])
-  expect(notesOf(plan({ volumes })).join()).not.toContain('Retain')
+  expect(plan({ volumes }, { strategy: 'Replace' }).leftOut).toMatchObject([
+    { node: 'w2', message: expect.stringMatching(/only copy of volume kept \(Released, .* --discard-volume kept$/) },
+  ])
+  expect(plan({ volumes }, { strategy: 'Replace', overrides: { discardVolumes: ['kept'] } }).leftOut).toEqual([])
+  expect(plan({ volumes }).leftOut).toEqual([])
 })
 
 test('what cannot be judged is named', () => {
-  const volumes = [boundVolume('old-data', 'data', { hostPath: { path: '/data' } })]
   const unreadable = [{ resource: 'csinodes', forbidden: false, message: 'timeout' }]
-  expect(notesOf(plan({ pods: [placementPod('a', 'w1', { schedulerName: 'other' })], volumes, unreadable }))).toEqual([
+  expect(notesOf(plan({ pods: [placementPod('a', 'w1', { schedulerName: 'other' })], unreadable }))).toEqual([
     expect.stringMatching(/^how many pods these owners want is unknown.*: ReplicaSet default\/a$/),
     expect.stringMatching(/is unknown.*: default\/a$/),
-    expect.stringMatching(/is not protected: old-data$/),
     expect.stringMatching(/^csinodes could not be listed \(timeout\): /),
   ])
 })

@@ -3,11 +3,14 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../placement/model.ts'
-import { unlocatedVolumes } from '../../placement/only-copies.ts'
 import type { Note } from '../../plan.ts'
+import { titled } from '../availability/records/interruptions.ts'
+import { podsOn } from '../availability/workloads.ts'
+import { foldersLeftBehind } from '../limits/local-data.ts'
 import { describePreemption } from '../limits/room.ts'
-import type { PlannedNode } from '../state/cluster-insight.ts'
+import type { PlannedBatch, PlannedNode } from '../state/cluster-insight.ts'
 import type { Problem } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 
 const podsWith = (placements: readonly PodPlacement[], wanted: Verdict): string[] => [
@@ -73,8 +76,8 @@ const WITHOUT_OWNERS =
 export const consequenceOf = ({ resource }: Unreadable): string => WITHOUT[resource] ?? WITHOUT_OWNERS
 
 /**
- * Returns the plan's notes on pods that fit nowhere or cannot be judged, on hostPath volumes whose node is unknown, and
- * on resources that could not be listed. `placements` are those of all batches, in order.
+ * Returns the plan's notes on pods that fit nowhere or cannot be judged, and on resources that could not be listed.
+ * `placements` are those of all batches, in order.
  */
 export function placementNotes(
   scheduling: SchedulingFacts | undefined,
@@ -88,12 +91,9 @@ export function placementNotes(
   const unplaced = getNewNodes
     ? 'these pods are down until an autoscaler has added a node'
     : 'without a place at the end'
-  const unlocated =
-    'these hostPath volumes have no node affinity and no pod, so the node with their data is not protected'
   return [
     ...about(NodeReason.NoRoom, podsWith(placements, 'DoesNotFit'), unplaced, getNewNodes ? 'Info' : 'Warning'),
     ...about(NodeReason.DrainPreview, podsWith(placements, 'Unknown'), unknown, 'Info'),
-    ...about(NodeReason.LocalData, unlocatedVolumes(scheduling), unlocated, 'Warning'),
     ...scheduling.unreadable.map((unreadable) => {
       const { resource, forbidden, message } = unreadable
       const why = forbidden
@@ -102,4 +102,12 @@ export function placementNotes(
       return note(NodeReason.NoData, `${why}: ${consequenceOf(unreadable)}`, resource in WITHOUT ? 'Warning' : 'Info')
     }),
   ]
+}
+
+export function folderNotes(facts: RunFacts, batches: readonly PlannedBatch[]): Note[] {
+  const pods = batches.flatMap(({ nodes }) => nodes.flatMap(({ name }) => podsOn(facts, name)))
+  const title = 'the data in these hostPath folders does not move with the pods, and is lost with its machine'
+  return titled(title, [...new Set(foldersLeftBehind(facts.observed, pods))]).map((message) =>
+    note(NodeReason.LocalData, message, 'Warning'),
+  )
 }

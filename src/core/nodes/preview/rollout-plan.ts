@@ -16,7 +16,6 @@ import { orderedGroups, type Work, workOf } from '../batches/pick-batch.ts'
 import { orderNotes } from '../batches/user-order.ts'
 import { refusal } from '../cluster/claim-cluster.ts'
 import type { LeftOut } from '../limits/left-out.ts'
-import { retainedDataNotes } from '../limits/local-data.ts'
 import { isDead } from '../limits/repair.ts'
 import { placementRequest, roomProblem } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
@@ -49,7 +48,7 @@ import { dryRun } from './dry-run.ts'
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
 import type { DrainedTogether } from './foreseen-gaps.ts'
 import { planNotes } from './plan-notes.ts'
-import { placementNotes, withPods } from './planned-pods.ts'
+import { folderNotes, placementNotes, withPods } from './planned-pods.ts'
 import { withRetirement } from './planned-retirement.ts'
 import { roomNotes } from './planned-room.ts'
 import { foresee, workloadNotes } from './planned-workloads.ts'
@@ -108,10 +107,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
       ...obstacleNotes(facts),
       ...planNotes(observed, facts, batches),
       ...notes,
-      ...retainedDataNotes(
-        facts.observed,
-        batches.flatMap(({ nodes }) => nodes.map(({ name }) => name)),
-      ),
+      ...folderNotes(facts, batches),
       ...(batches.length + work.leftOut.length === 0
         ? []
         : placementNotes(observed.scheduling, placements, waitsForNewNodes(facts))),

@@ -29,7 +29,8 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   '--allow-no-room':
     'evict pods that fit on no node yet, and wait for an autoscaler to add nodes; --make-room avoids that outage',
   '--allow-taint': 'with --replace: new nodes may have a taint with this key; may be repeated',
-  '--discard-volume': 'accept losing the data of this PersistentVolume with its node; may be repeated',
+  '--discard-volume':
+    'accept losing the data of this PersistentVolume, or the hostPath folders of the StatefulSet NAMESPACE/NAME, with its node; may be repeated',
 }
 
 const nameOf = ({ flags }: OptionDefinition): string => flags.split(' ')[0] ?? ''

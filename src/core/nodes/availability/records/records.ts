@@ -11,6 +11,7 @@ import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { ownerName } from '../../../drain/pod.ts'
 import { servedClaims } from '../../../drain/successors.ts'
 import { sameStatus } from '../../../status-equality.ts'
+import { foldersLeftBehind } from '../../limits/local-data.ts'
 import { isDead } from '../../limits/repair.ts'
 import { neededLabelsWith } from '../../limits/successor-labels.ts'
 import type { ClusterNode } from '../../model.ts'
@@ -37,6 +38,7 @@ import {
   findWorkload,
   isRevised,
   leavingNodes,
+  nodesToDrain,
   podsOn,
   unreadableWorkloads,
   workloadNamed,
@@ -84,9 +86,17 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
     ...(evicts ? baselines(facts) : baselinesOfTest(facts)),
     interrupted: bounded(merged(unfinishedJobs(facts), evicts ? jobsToEnd(facts) : [])),
     unstoppedDaemons: bounded(merged(lock.unstoppedDaemons ?? [], refusedDaemons(facts))),
+    hostFolders: evicts ? hostFolders(facts) : lock.hostFolders,
     gaps: bounded(gapTotals(facts)),
     batch: lock.batch && batchRecords(facts, lock.batch, evicts),
   })
+}
+
+function hostFolders(facts: RunFacts): string[] | undefined {
+  if (facts.profile.fate === 'Returns') return undefined
+  const pods = nodesToDrain(facts).flatMap(({ name }) => podsOn(facts, name))
+  const folders = foldersLeftBehind(facts.observed, pods).map((folder) => truncate(folder))
+  return bounded([...new Set([...(facts.lock.hostFolders ?? []), ...folders])])
 }
 
 const refusedDaemons = ({ batch, observed }: RunFacts): { uid: string; name: string }[] =>
