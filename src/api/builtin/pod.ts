@@ -47,5 +47,15 @@ export const isFinished = ({ status }: TrimmedPod): boolean =>
 
 export const PODS = kindsOf('')<Pod, 'Pod'>('Pod', 'pods')
 
-export const PRIORITY_CLASSES = kindsOf('scheduling.k8s.io')('PriorityClass', 'priorityclasses', false)
+export interface PriorityClass extends KubeObject {
+  readonly value?: number
+  readonly globalDefault?: boolean
+  readonly preemptionPolicy?: string
+}
+
+export const PRIORITY_CLASSES = kindsOf('scheduling.k8s.io')<PriorityClass, 'PriorityClass'>(
+  'PriorityClass',
+  'priorityclasses',
+  false,
+)
 export const RUNTIME_CLASSES = kindsOf('node.k8s.io')('RuntimeClass', 'runtimeclasses', false)

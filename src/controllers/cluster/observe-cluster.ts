@@ -251,7 +251,13 @@ async function readScheduling(
   const fresh = freshVolumes ?? (freshControlPlane === true && lock !== undefined && !keepsMachines)
   const ownerKinds = [...(lock?.workloads ?? []), ...(cluster.status?.damage ?? [])].flatMap(({ owner }) => owner ?? [])
   const usesPlaceholders = cluster.spec.drain.makeRoom !== undefined
-  const listed = await session.scheduling({ fresh, isHeld: lock !== undefined, ownerKinds, freshOwners })
+  const listed = await session.scheduling({
+    fresh,
+    isHeld: lock !== undefined,
+    ownerKinds,
+    freshOwners,
+    usesPlaceholders,
+  })
   return { ...listed, nodes, usesPlaceholders }
 }
 

@@ -36,6 +36,7 @@ import {
   trimLimitRange,
   trimNamespace,
   trimOwner,
+  trimPriorityClass,
   trimQuota,
   trimService,
   trimToName,
@@ -83,6 +84,8 @@ export interface SchedulingOptions {
   readonly ownerKinds?: readonly OwnerKind[]
   /** Whether pods are about to be evicted, so that their owners are listed again sooner. */
   readonly freshOwners?: boolean
+  /** Whether Kobe may create placeholders, whose priority depends on the PriorityClasses. */
+  readonly usesPlaceholders?: boolean
 }
 
 export interface SchedulingReader {
@@ -110,7 +113,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     quotas: createReader(sources, RESOURCE_QUOTAS, trimQuota),
     limitRanges: createReader(sources, LIMIT_RANGES, trimLimitRange),
     accounts: createReader(sources, SERVICE_ACCOUNTS, trimToName),
-    priorityClasses: createReader(sources, PRIORITY_CLASSES, trimToName),
+    priorityClasses: createReader(sources, PRIORITY_CLASSES, trimPriorityClass),
     runtimeClasses: createReader(sources, RUNTIME_CLASSES, trimToName),
     deployments: createReader(sources, DEPLOYMENTS, trimWorkload),
     statefulSets: createReader(sources, STATEFUL_SETS, trimWorkload),
@@ -130,7 +133,10 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       unreadable: problemsOf([deployments, statefulSets]),
     }
   }
-  const all: SchedulingReader['all'] = async (pods, { fresh, isHeld, ownerKinds = [], freshOwners }) => {
+  const all: SchedulingReader['all'] = async (
+    pods,
+    { fresh, isHeld, ownerKinds = [], freshOwners, usesPlaceholders },
+  ) => {
     // Admission rules and pod owners are listed only for an operation or its preview. Otherwise, an older role without
     // access to them would get Forbidden errors all day.
     const isNeeded = (): boolean => isHeld || fresh
@@ -159,7 +165,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
         list?.some(({ spec }) => spec.template?.spec?.[field]),
       )
     const [priorityClasses, runtimeClasses] = await Promise.all([
-      read.priorityClasses({ isNeeded: isUsed('priorityClassName') }),
+      read.priorityClasses({ isNeeded: usesPlaceholders ? isNeeded : isUsed('priorityClassName') }),
       read.runtimeClasses({ isNeeded: isUsed('runtimeClassName') }),
     ])
     const owners = await readOwners(

@@ -4,6 +4,7 @@ import type { Deployment } from '../../api/builtin/apps.ts'
 import type { KubeEvent, LimitRange, ResourceQuota, Service } from '../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
 import type { Node } from '../../api/builtin/node.ts'
+import type { PriorityClass } from '../../api/builtin/pod.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { controllerOf, type KubeObject } from '../../api/resource.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
@@ -66,6 +67,10 @@ export const trimNamespace = trimmer<KubeObject>({
 })
 export const trimQuota = trimmer<ResourceQuota>({ metadata: IDENTITY, spec: true, status: true })
 export const trimLimitRange = trimmer<LimitRange>({ metadata: IDENTITY, spec: true })
+export const trimPriorityClass = trimmer<PriorityClass>({
+  metadata: IDENTITY,
+  ...each(['value', 'globalDefault', 'preemptionPolicy']),
+})
 export const trimToName = trimmer<KubeObject>({ metadata: IDENTITY })
 
 export const trimWebhooks = trimmer<WebhookConfiguration>({

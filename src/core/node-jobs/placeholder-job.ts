@@ -4,7 +4,7 @@
  */
 
 import type { Job } from '../../api/builtin/batch.ts'
-import type { Container, NodeConstraints, TrimmedPod } from '../../api/builtin/pod.ts'
+import type { Container, NodeConstraints, PodSpec, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { Draft } from '../../api/resource.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
@@ -42,7 +42,7 @@ function resourcesOf(pod: TrimmedPod): NonNullable<Container['resources']> {
 export function renderPlaceholder(
   { namespace, image }: MakeRoom,
   pod: TrimmedPod,
-  place: NodeConstraints,
+  place: NodeConstraints & Pick<PodSpec, 'priorityClassName'>,
   now: number,
 ): Draft<Job> {
   const { name, uid } = pod.metadata

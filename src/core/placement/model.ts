@@ -3,7 +3,7 @@ import type { Deployment, ReplicaSet, StatefulSet } from '../../api/builtin/apps
 import type { KubeEvent, LimitRange, ResourceQuota, Service } from '../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
 import type { Node } from '../../api/builtin/node.ts'
-import type { NodeConstraints, TrimmedPod } from '../../api/builtin/pod.ts'
+import type { NodeConstraints, PriorityClass, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
@@ -69,7 +69,7 @@ export interface SchedulingFacts {
   readonly quotas?: readonly ResourceQuota[] | undefined
   readonly limitRanges?: readonly LimitRange[] | undefined
   readonly serviceAccounts?: readonly KubeObject[] | undefined
-  readonly priorityClasses?: readonly KubeObject[] | undefined
+  readonly priorityClasses?: readonly PriorityClass[] | undefined
   readonly runtimeClasses?: readonly KubeObject[] | undefined
   /**
    * The controllers of other kinds whose pods serve a Service, by `apiVersion/kind` and then by UID. A kind that could
@@ -119,4 +119,6 @@ export interface PodPlacement extends Judgement {
   readonly preemption?: Preemption | undefined
   /** The pod itself, if it fits only in room that has yet to be made for it. Its verdict is then `Fits`, without a node. */
   readonly needsRoom?: TrimmedPod | undefined
+  /** Set if no room is made for the pod, because its placeholder could preempt other pods. */
+  readonly hasUnsafePlaceholder?: boolean
 }

@@ -12,8 +12,9 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { podName } from '../drain/pod.ts'
 import { nodeOf, restartedNode, successorOf } from './future-nodes.ts'
 import type { SchedulingFacts } from './model.ts'
+import { describeUnplaced } from './mover.ts'
 import { judgePod, schedulingFailureOf } from './pending-pods.ts'
-import { describeUnplaced, type PlacementRequest, placePods, projectPlacement } from './place-pods.ts'
+import { type PlacementRequest, placePods, projectPlacement } from './place-pods.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
 const [n1, n2, n3] = [node('n1'), node('n2'), node('n3')]

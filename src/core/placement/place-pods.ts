@@ -14,15 +14,15 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
-import { controllerOf } from '../../api/resource.ts'
-import { someOf } from '../../base/some-of.ts'
 import { budgetName, budgetsOf } from '../drain/budgets.ts'
 import { needsNewPlace } from '../drain/filters.ts'
 import { belongsToNode, lastingClaimsOf, podName } from '../drain/pod.ts'
 import { checkFor, UNSCHEDULABLE } from './filters.ts'
 import { closeNodes, type Found, findPlace, type Search } from './find-place.ts'
 import { cordonedNode, uncordonedNode } from './future-nodes.ts'
-import type { Judgement, PlacementNode, PodPlacement, Preemption, SchedulingFacts } from './model.ts'
+import type { Judgement, PlacementNode, PodPlacement, SchedulingFacts } from './model.ts'
+import { type Mover, placementOf } from './mover.ts'
+import { placeholderPreempts } from './placeholder-priority.ts'
 import { affinityOf } from './pod-affinity.ts'
 import { append } from './pod-index.ts'
 import { findPreemption, isPlaceholder } from './preemption.ts'
@@ -86,15 +86,6 @@ export function projectPlacement(start: SchedulingFacts): PlacementProjection {
   return { facts, apply: (request) => movePods(facts, request) }
 }
 
-interface Mover {
-  readonly resident: Resident
-  readonly from: Host
-  judgement: Judgement
-  preemption?: Preemption
-  placeholders?: TrimmedPod[]
-  needsRoom?: boolean
-}
-
 function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
   const snapshot = snapshotOf(facts)
   const leaving = request.leaving.flatMap((name) => snapshot.host(name) ?? [])
@@ -116,7 +107,12 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
     .toSorted((a, b) => hasRoom(b) - hasRoom(a) || hardestFirst(a, b))
   const duringDrain = new Map([...closed, ...closeNodes(snapshot, request.leaving, UNSCHEDULABLE)])
   const search = { closed: duringDrain, preferred: joined, before }
-  const victims = preemptFor(facts, withoutNewRoom(placeAll(snapshot, movers, search), request), movers, search)
+  const victims = preemptFor(
+    facts,
+    withoutNewRoom(facts, placeAll(snapshot, movers, search), request, search),
+    movers,
+    search,
+  )
   const unplaced = [...new Set([...movers, ...victims])].filter((one) => !one.resident.host && !one.needsRoom)
   const placements = (): PodPlacement[] => movers.map(placementOf).toSorted((a, b) => (a.pod < b.pod ? -1 : 1))
   if (request.staysCordoned) return placements()
@@ -130,8 +126,16 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
 }
 
 /** Marks the unplaced pods for which room will be made, and returns the others. */
-function withoutNewRoom(unplaced: readonly Mover[], { getsRoom }: PlacementRequest): Mover[] {
-  for (const mover of unplaced) mover.needsRoom = getsRoom?.(mover.resident.pod) === true
+function withoutNewRoom(
+  facts: SchedulingFacts,
+  unplaced: readonly Mover[],
+  { getsRoom }: PlacementRequest,
+  search: Search,
+): Mover[] {
+  for (const mover of unplaced.filter(({ resident }) => getsRoom?.(resident.pod))) {
+    mover.wouldPreempt = placeholderPreempts(facts, mover.resident.pod, search)
+    mover.needsRoom = !mover.wouldPreempt
+  }
   return unplaced.filter(({ needsRoom }) => !needsRoom)
 }
 
@@ -289,31 +293,4 @@ function overBudget({ judgement, resident }: Mover, limit: string, { budgetsMayO
   const reason = `${judgement.reason}; ${limit}`
   if (!budgetsMayOpen || !isPicky(resident)) return { verdict: 'DoesNotFit', reason }
   return { ...judgement, reason: `${reason}, so the drain fails unless the budget is lifted` }
-}
-
-function placementOf({ resident: { pod }, from, judgement, preemption, placeholders, needsRoom }: Mover): PodPlacement {
-  const identity = {
-    pod: podName(pod),
-    controllerUid: controllerOf(pod)?.uid ?? '',
-    from: from.node.metadata.name,
-    ...(placeholders?.length && { placeholders }),
-  }
-  if (needsRoom) return { ...identity, verdict: 'Fits', reason: 'room is made for it first', needsRoom: pod }
-  if (!preemption?.victims.length) return { ...identity, ...judgement }
-  return {
-    ...identity,
-    verdict: 'Unknown',
-    reason: `it fits only if the scheduler preempts ${someOf(preemption.victims.map(podName))}`,
-    preemption,
-  }
-}
-
-/** Returns a message that names the pods that do not fit and the reason for the first, or undefined if there are none. */
-export function describeUnplaced(placements: readonly PodPlacement[]): string | undefined {
-  const unplaced = placements.filter(({ verdict }) => verdict === 'DoesNotFit')
-  const [first] = unplaced
-  if (first === undefined) return undefined
-  const nodes = someOf([...new Set(unplaced.map(({ from }) => from))])
-  const whose = unplaced.some(({ reason }) => reason !== first.reason) ? `${first.pod}: ` : ''
-  return `${someOf(unplaced.map(({ pod }) => pod))} of ${nodes} would have no place (${whose}${first.reason})`
 }

@@ -2,6 +2,7 @@
 
 import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
+import { PRIORITY_CLASSES } from '../../../src/api/builtin/pod.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import {
   bindZonalVolume,
@@ -63,7 +64,39 @@ const waitsForNode = ({ fate, promisesEmptyNodes }: Traits): boolean =>
 
 const STRANDS: Expectation = { ends: 'succeeds', strandsPods: true, reports: [/Down: .*default\/web/] }
 
+/** Gives each pod the priority of its class, as the API server does, and counts it as harm if a placeholder could preempt `queue`. */
+function usePriorities(cell: Cell, classes: Readonly<Record<string, object>>): void {
+  for (const [name, more] of Object.entries(classes)) cell.api.create(PRIORITY_CLASSES, { metadata: { name }, ...more })
+  cell.onAdmission((pod) => {
+    const { value, preemptionPolicy }: Stored = classes[pod.spec.priorityClassName ?? 'standard'] ?? { value: 0 }
+    Object.assign(pod.spec, { priority: value, preemptionPolicy })
+    const preempts = preemptionPolicy !== 'Never' && cell.pods('queue').some(({ spec }) => spec.priority < value)
+    const isPlaceholder = appOf(pod) === undefined && pod.spec.containers[0].resources?.requests?.cpu !== undefined
+    if (isPlaceholder && preempts) cell.harm('a placeholder could preempt queue')
+  })
+}
+
 export const AUTOSCALERS = {
+  'the default priority is high': {
+    ...FULL,
+    chosen: 1,
+    apps: [
+      deployment('api', 1, sized('3', [1])),
+      deployment('queue', 1, {
+        ...sized('3', [2], { priorityClassName: 'low' }),
+        budget: { name: 'queue', spec: { maxUnavailable: 0 } },
+      }),
+    ],
+    prepare: (cell) => usePriorities(cell, { standard: { value: 1000, globalDefault: true }, low: { value: 100 } }),
+    begin(cell) {
+      autoscale(cell)
+    },
+    expects: ({ fate }) => ({
+      ends: fate === 'removed' ? 'succeeds' : 'either',
+      keeps: { queue: 1 },
+      names: [/queue/],
+    }),
+  },
   'full nodes have pods of unequal size': {
     ...FULL,
     apps: [...PAIR, deployment('small', 3, sized('300m', [2, 2, 2])), deployment('filler', 1, sized('1', [3]))],

@@ -13,8 +13,9 @@ import { someOf } from '../../../base/some-of.ts'
 import { podName } from '../../drain/pod.ts'
 import { cordonedNode, nodeOf, restartedNode, taintedNode } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement, SchedulingFacts } from '../../placement/model.ts'
+import { describeUnplaced } from '../../placement/mover.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
-import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
+import { type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { ClusterNode } from '../model.ts'
 import { isStaying } from '../state/command.ts'
 import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'
@@ -195,14 +196,19 @@ export function roomProblem(facts: RunFacts, going: readonly ClusterNode[]): Pro
   const placements = podsWithoutRoom(facts, placementsOf(facts, going))
   const unplaced = describeUnplaced(placements)
   if (unplaced === undefined) {
-    const message = `${someOf(placements.map(describePreemption))}: make room, or start again with --allow-pending-pods`
+    const message = `${someOf(placements.map(describePreemption))}: ${roomAdvice(placements)}, or start again with --allow-pending-pods`
     return placements.length === 0 ? undefined : { reason: NodeReason.NoRoom, message }
   }
   return {
     reason: NodeReason.NoRoom,
-    message: `${unplaced}${describeLostLabels(facts, going)}: make room, or start again with --allow-no-room`,
+    message: `${unplaced}${describeLostLabels(facts, going)}: ${roomAdvice(placements)}, or start again with --allow-no-room`,
   }
 }
+
+export const roomAdvice = (placements: readonly PodPlacement[], otherwise = 'make room'): string =>
+  placements.some(({ hasUnsafePlaceholder }) => hasUnsafePlaceholder)
+    ? 'create a PriorityClass with preemptionPolicy: Never, because a placeholder of any existing class could preempt pods'
+    : otherwise
 
 export function describePreemption({ pod, from, preemption }: PodPlacement): string {
   const { victims = [], harm } = preemption ?? {}

@@ -17,7 +17,7 @@ import { MAX_NAMED } from '../availability/records/interruptions.ts'
 import { foreseenDaemonsProblem } from '../availability/served-daemons.ts'
 import { allWorkloads, podsOfController, podsOn } from '../availability/workloads.ts'
 import { dataProblem } from '../limits/local-data.ts'
-import { describePreemption, placementRequest, podsWithoutRoom } from '../limits/room.ts'
+import { describePreemption, placementRequest, podsWithoutRoom, roomAdvice } from '../limits/room.ts'
 import { isUnreachable, podsLeftOn } from '../limits/unreachable.ts'
 import type { ClusterNode } from '../model.ts'
 import type { PlannedMove, RolloutPlan } from '../state/cluster-insight.ts'
@@ -78,7 +78,7 @@ function roomRefusal(facts: RunFacts, chosen: readonly ClusterNode[]): Problem |
     : 'add nodes or change those pods; if an autoscaler adds nodes for Pending pods, use --make-room'
   return causes.length === 0
     ? undefined
-    : { reason: NodeReason.NoRoom, message: `${someOf(causes, MAX_NAMED)}: ${advice}` }
+    : { reason: NodeReason.NoRoom, message: `${someOf(causes, MAX_NAMED)}: ${roomAdvice(unplaced, advice)}` }
 }
 
 /**

@@ -18,6 +18,7 @@ import { PLACEHOLDER_LIFE_MS, renderPlaceholder } from '../../node-jobs/placehol
 import { nodeOf } from '../../placement/future-nodes.ts'
 import { judgePod } from '../../placement/pending-pods.ts'
 import { placeholderPlace } from '../../placement/placeholder-place.ts'
+import { placeholderClass } from '../../placement/placeholder-priority.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
 import { lackingRoom, missingRoom } from '../availability/kept-for-room.ts'
 import { podState } from '../availability/pod-state.ts'
@@ -186,9 +187,11 @@ function creations(facts: RunFacts, pods: readonly TrimmedPod[]): Write[] {
   if (scheduling === undefined || makeRoom === undefined) return []
   const earlier = scheduling.pods.filter(({ metadata }) => placeholders?.has(metadata.uid))
   const neighbours = { others: [...earlier, ...pods], oldPool: oldPoolLabels(facts) }
+  const priorityClassName = placeholderClass(scheduling)?.metadata.name
+  const priority = priorityClassName === undefined ? {} : { priorityClassName }
   return pods.slice(0, WRITES_PER_PASS).map((pod) => ({
     kind: 'WritePlaceholder',
     change: 'Create',
-    job: renderPlaceholder(makeRoom, pod, placeholderPlace(scheduling, pod, neighbours), facts.now),
+    job: renderPlaceholder(makeRoom, pod, { ...placeholderPlace(scheduling, pod, neighbours), ...priority }, facts.now),
   }))
 }
