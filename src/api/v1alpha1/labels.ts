@@ -130,7 +130,7 @@ export const Annotation = {
   excludedAt: `${GROUP}/excluded-at`,
   /**
    * The UIDs of the DaemonSets whose pods did not become Ready again on a Node. The node stays out of the load
-   * balancers until those pods are Ready.
+   * balancers until those pods are Ready. The value `checks` waits for the node's checks, and `cordon` for its uncordon.
    */
   excludedFor: `${GROUP}/excluded-for`,
   /**

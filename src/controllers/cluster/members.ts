@@ -195,7 +195,7 @@ export const idleFacts = memoize((node: Node): NodeFacts => {
     osImage: nodeInfo.osImage,
     cordon: 'none',
     wasUncordoned: (!node.spec?.unschedulable && KOBE_CORDONS.some((key) => metadata.annotations?.[key])) || undefined,
-    guards: guardsOf(metadata.labels, metadata.annotations),
+    guards: guardsOf(node),
     doNotDisrupt: nodeSaysDoNotDisrupt(metadata.annotations) || undefined,
   })
 })

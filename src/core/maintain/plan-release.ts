@@ -6,7 +6,13 @@
 import type { Node } from '../../api/builtin/node.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { NodeFacts } from '../nodes/model.ts'
-import { AUTOSCALER_GUARDS, awaitsNodeChecks, unguardNode } from '../nodes/neighbours/guards.ts'
+import {
+  AUTOSCALER_GUARDS,
+  awaitsNodeChecks,
+  awaitsUncordon,
+  excludeUntilUncordoned,
+  unguardNode,
+} from '../nodes/neighbours/guards.ts'
 import { untaintNode } from '../nodes/neighbours/node-labels.ts'
 import { type Guard, type NodeWrite, releaseNode } from '../nodes/state/action.ts'
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
@@ -81,13 +87,23 @@ function staysProtected(node: Node, end: RunEnd): boolean {
   )
 }
 
+/** Returns true if the node is left cordoned for a person to look at, because its command is unfinished or it is suspect. */
+function isLeftForRepair(node: Node, { record, givesBack }: RunEnd): boolean {
+  const isSuspect = suspicionOf(node, MAINTENANCE_OWNER) === 'Cordoned'
+  return isSuspect || (!givesBack?.has(node.metadata.name) && staysCordoned(node, record))
+}
+
 /** Returns which guards (protection from autoscalers, exclusion from load balancers) to remove from the node. */
 function guardsToRemove({ node, facts }: ObservedNode, end: RunEnd): readonly Guard[] {
   const { record, isFinal } = end
   if (record?.options.retirement && !isFinal && staysCordoned(node, record)) return []
   // A node whose DaemonSets or checks have failed stays out of the load balancers until the run that caused it is over.
   const isOfRun = record?.commands.has(facts.name) || awaitsNodeChecks(facts)
-  const staysExcluded = staysRetired(node, end) || (facts.guards?.excludedFor && !(isFinal && isOfRun))
+  const staysExcluded =
+    staysRetired(node, end) ||
+    isLeftForRepair(node, end) ||
+    awaitsUncordon(facts) ||
+    (facts.guards?.excludedFor && !(isFinal && isOfRun))
   return [
     ...(staysExcluded ? [] : (['loadBalancers'] as const)),
     ...(staysProtected(node, end) ? [] : AUTOSCALER_GUARDS),
@@ -101,6 +117,8 @@ export function planRelease(observed: ObservedNode, end: RunEnd): NodeWrite[] {
     unmark(observed, end),
     isAlone && untaintNode(facts),
     isAlone && unguardNode(facts, guardsToRemove(observed, end)),
+    // Without the run's annotations, nothing else would tell later operations to leave the node out of the load balancers.
+    isFinal && facts.guards?.loadBalancers === 'ours' && isLeftForRepair(node, end) && excludeUntilUncordoned(facts),
     isFinal && suspicionOf(node, MAINTENANCE_OWNER) && suspectNode(facts, 'Forget'),
     record && facts.annotations?.[Annotation.restartId] === record.id && suspectNode(facts, 'Repeat'),
   ].flatMap((write) => write || [])

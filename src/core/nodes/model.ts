@@ -58,7 +58,7 @@ export interface NodeGuards {
   readonly karpenter?: Cordon | undefined
   /** The time at which Kobe excluded the node from load balancers, in epoch milliseconds. */
   readonly excludedAt?: number | undefined
-  /** What must be Ready or pass before an uncordoned node returns to the load balancers: the UIDs of DaemonSets, or `NODE_CHECKS`. */
+  /** What the node waits for before it returns to the load balancers: the UIDs of DaemonSets, `NODE_CHECKS` or `UNCORDON`. */
   readonly excludedFor?: readonly string[] | undefined
 }
 

@@ -10,6 +10,8 @@ test.each([
   ["somebody else's stays", { [scaleDownDisabled]: 'true' }, false],
   ['a record whose annotation was removed by hand goes too', { [scaleDownDisabledBy]: 'kobe-operator' }, true],
 ])('at the end of an operation, %s', (_, annotations, isRemoved) => {
-  const { node } = aMember('w1', { node: { annotations, guards: guardsOf({}, annotations) } })
+  const { node } = aMember('w1', {
+    node: { annotations, guards: guardsOf({ metadata: { name: 'w1', uid: 'w1', annotations } }) },
+  })
   expect(unguardNode(node!)).toEqual(isRemoved ? expect.objectContaining({ remove: ['scaleDown'] }) : undefined)
 })

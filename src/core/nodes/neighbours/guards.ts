@@ -3,7 +3,8 @@
  * works on.
  *
  * - `loadBalancers` stops traffic to the node. It normally begins with the cordon, and lasts until the node is released,
- *   its DaemonSet pods are back, and its checks pass.
+ *   its DaemonSet pods are back, and its checks pass. A node that is left cordoned, because its command has failed or
+ *   it is suspect, keeps the guard until it is uncordoned.
  * - `scaleDown` keeps the cluster autoscaler from removing the node although it is empty. It normally lasts until the
  *   operation ends. A suspect node keeps it, and so does one that a retirement with `--make-room` has emptied.
  * - `karpenter` does the same for Karpenter, which ignores both the cordon and the cluster autoscaler's annotation.
@@ -12,6 +13,7 @@
  * only its own guards.
  */
 
+import type { Node } from '../../../api/builtin/node.ts'
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
@@ -39,7 +41,11 @@ const RECORDS = {
 
 type Entries<Value> = Readonly<Record<string, Value>>
 
-export function guardsOf(labels: Entries<string> = {}, annotations: Entries<string> = {}): NodeGuards {
+/** This value of `excludedFor` keeps a node out of the load balancers for as long as it is cordoned, by whomever. */
+const UNCORDON = 'cordon'
+
+export function guardsOf({ metadata: { labels = {}, annotations = {} }, spec }: Node): NodeGuards {
+  const excludedFor = annotations[Annotation.excludedFor]
   const owner = (value: string | undefined, record: string): Cordon => {
     if (value === undefined) return 'none'
     return annotations[record] === undefined ? 'foreign' : 'ours'
@@ -50,7 +56,7 @@ export function guardsOf(labels: Entries<string> = {}, annotations: Entries<stri
     karpenter:
       KARPENTER_POOL in labels ? owner(annotations[Annotation.karpenterDoNotDisrupt], RECORDS.karpenter) : undefined,
     excludedAt: parseTimestamp(annotations[Annotation.excludedAt]),
-    excludedFor: annotations[Annotation.excludedFor]?.split(','),
+    excludedFor: excludedFor === UNCORDON && !spec?.unschedulable ? undefined : excludedFor?.split(','),
   }
 }
 
@@ -106,12 +112,21 @@ export function unguardNode(node: NodeFacts, guards = GUARDS): NodeWrite | undef
 
 /**
  * Returns the guards that a node loses when an operation ends. It stays out of the load balancers while it waits for
- * DaemonSets or checks. An autoscaler must not remove a suspect node, which is to be inspected, nor a retired one that
- * is kept as the way back.
+ * DaemonSets or checks, and while its command is unfinished. An autoscaler must not remove a suspect node, which is to be
+ * inspected, nor a retired one that is kept as the way back.
  */
-export function spentGuards({ guards, annotations, suspect, cordon }: NodeFacts): Guard[] {
+export function spentGuards({ guards, annotations, suspect, cordon, keepsCordon }: NodeFacts): Guard[] {
   const isKept = suspect === 'Cordoned' || (cordon !== 'none' && annotations?.[Annotation.retired] !== undefined)
-  return [...(guards?.excludedFor ? [] : (['loadBalancers'] as const)), ...(isKept ? [] : AUTOSCALER_GUARDS)]
+  const staysExcluded = guards?.excludedFor !== undefined || keepsCordon
+  return [...(staysExcluded ? [] : (['loadBalancers'] as const)), ...(isKept ? [] : AUTOSCALER_GUARDS)]
+}
+
+export const awaitsUncordon = ({ guards }: NodeFacts): boolean => guards?.excludedFor?.includes(UNCORDON) === true
+
+/** Returns the write that keeps a cordoned node out of the load balancers until somebody uncordons it. */
+export function excludeUntilUncordoned(node: NodeFacts): NodeWrite | undefined {
+  if (node.guards === undefined || node.guards.loadBalancers === 'foreign' || awaitsUncordon(node)) return undefined
+  return { kind: 'GuardNode', ...nodeFence(node), ...missingGuards(node, ['loadBalancers']), excludeFor: [UNCORDON] }
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import { controllerOf } from '../../../api/resource.ts'
-import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeSelector } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -115,6 +115,7 @@ export function checkCluster(observed: Observed, now: number, selector?: NodeSel
       ...findings.filter(({ blocks, kind }) => !blocks && kind !== 'EmptyDir').map(asNodeFinding),
       ...interceptedEvictions(facts, pods),
       ...suspectNodes(observed),
+      ...excludedNodes(observed),
     ],
     gaps: allGaps.filter(({ workload }) => !addOns.has(workload)),
     addOns: allGaps.filter(({ workload }) => addOns.has(workload)),
@@ -224,6 +225,15 @@ const suspectNodes = ({ members }: Observed): NodeFinding[] =>
       reason: NodeReason.NodeSuspect,
       message:
         'it is cordoned as suspect, because its last change has probably broken it: repair it, and resume that run',
+    }))
+
+const excludedNodes = ({ members }: Observed): NodeFinding[] =>
+  members
+    .filter(({ node }) => node?.cordon === 'none' && node.guards?.loadBalancers === 'ours')
+    .map(({ name }) => ({
+      node: name,
+      reason: 'ExcludedFromLoadBalancers',
+      message: `it takes pods, but Kobe has left it out of the load balancers: if it is sound, run \`kubectl label node ${name} ${Label.excludeFromLoadBalancers}-\``,
     }))
 
 function otherGroups({ cluster, ungrouped }: Observed): string[] {

@@ -5,9 +5,16 @@
  */
 
 import type { Damage } from '../../../api/v1alpha1/inherited-status.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { remainingDamage } from '../availability/records/damage.ts'
-import type { ManagedClusterObserved, NodesObserved } from '../model.ts'
-import { AUTOSCALER_GUARDS, awaitsNodeChecks, excludingDaemons, unguardNode } from '../neighbours/guards.ts'
+import type { ManagedClusterObserved, NodeFacts, NodesObserved } from '../model.ts'
+import {
+  AUTOSCALER_GUARDS,
+  awaitsNodeChecks,
+  awaitsUncordon,
+  excludingDaemons,
+  unguardNode,
+} from '../neighbours/guards.ts'
 import { dryRun } from '../preview/dry-run.ts'
 import type { NodeWrite } from '../state/action.ts'
 import { lockOf } from '../state/held-cluster.ts'
@@ -17,7 +24,14 @@ import { forgetUncordoned } from '../state/suspect.ts'
 /** Returns true if `planAftermath` has anything to check. The caller asks first, because that check needs the cluster's pods. */
 export const hasAftermath = ({ cluster, members }: ManagedClusterObserved): boolean =>
   (lockOf(cluster) === undefined && cluster.status?.damage !== undefined) ||
-  members.some(({ node }) => node?.guards?.excludedFor || node?.suspect === 'UncordonedByHand')
+  members.some(({ node }) => mayReturnToLoadBalancers(node) || node?.suspect === 'UncordonedByHand')
+
+/** A node that waits for health checks stays excluded, because only its run of `kobe node maintain` knows when they have passed. */
+const mayReturnToLoadBalancers = (node: NodeFacts | undefined): boolean =>
+  node !== undefined &&
+  (node.guards?.excludedFor ?? node.annotations?.[Annotation.excludedFor]) !== undefined &&
+  !awaitsNodeChecks(node) &&
+  !awaitsUncordon(node)
 
 interface Aftermath {
   readonly damage: Damage[] | undefined
@@ -32,9 +46,9 @@ export function planAftermath(observed: Omit<NodesObserved, 'operation'>, now: n
   const writes = members.flatMap((member) => {
     const { name, node } = member
     const isIdle = scheduling !== undefined && !lock?.batch?.nodes.some((entry) => entry.name === name)
-    const isBack = isIdle && node?.ready && node.guards?.excludedFor && excludingDaemons(facts, member).length === 0
-    // A node that waits for health checks stays excluded, because only its run of `kobe node maintain` knows when they have passed.
-    return (isBack && !awaitsNodeChecks(node) && unguardNode(node, ['loadBalancers'])) || []
+    const isBack =
+      isIdle && node?.ready && mayReturnToLoadBalancers(node) && excludingDaemons(facts, member).length === 0
+    return (isBack && unguardNode(node, ['loadBalancers'])) || []
   })
   if (lock !== undefined) return { damage: cluster.status?.damage, writes }
   const unguarded = members.flatMap(

@@ -20,6 +20,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Suspicion, WatchedNode } from '../../../api/v1alpha1/proof-status.ts'
 import { controllerKey, ownerName, refOfPod } from '../../drain/pod.ts'
 import { sameStatus } from '../../status-equality.ts'
+import { isNeededByLoadBalancer } from '../availability/load-balancers.ts'
 import { createdAt, hasCrashedBefore, scheduledAt } from '../availability/pod-health.ts'
 import {
   describeUnready,
@@ -33,6 +34,7 @@ import { workloadsOnTrial } from '../availability/proof/untried.ts'
 import { closedNodes, closedProblem, openNodeChecks, returnedNodes } from '../availability/proof/watched-nodes.ts'
 import { findWorkload, nodeNameOf } from '../availability/workloads.ts'
 import type { NodeFacts } from '../model.ts'
+import { excludeUntilUncordoned } from '../neighbours/guards.ts'
 import { labelling, taintOnly } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
@@ -236,8 +238,16 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
  */
 function lastWrite(facts: RunFacts, { culprit, raisedBy }: Suspicion, node: NodeFacts): NodeAction[] {
   if (raisedBy === 'Node' && node.cordon === 'none' && !node.suspect) return [suspectNode(node, 'Cordon')]
-  if (node.suspect === 'Cordoned') return culprit === 'Workloads' ? [suspectNode(node, 'Uncordon')] : []
+  if (node.suspect === 'Cordoned')
+    return culprit === 'Workloads' ? [suspectNode(node, 'Uncordon')] : exclusion(facts, node)
   return culprit === 'Nodes' && recordsThisRestart(facts, node) ? [suspectNode(node, 'Repeat')] : []
+}
+
+/** Returns the write that takes a suspect node out of the load balancers, unless that would take a Service's last pod out too. */
+function exclusion(facts: RunFacts, node: NodeFacts): NodeAction[] {
+  const isNeeded =
+    node.guards?.loadBalancers === 'none' && isNeededByLoadBalancer(facts, node.name, facts.lock.suspicion?.nodes)
+  return isNeeded ? [] : [excludeUntilUncordoned(node) ?? []].flat()
 }
 
 function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raisedBy }: Suspicion): Problem {

@@ -14,7 +14,7 @@ import type { SkippedNode } from './ask-nodes.ts'
 import type { Run } from './follow-run.ts'
 import { describeDeletable } from './retirement.ts'
 import type { CordonedNode } from './session.ts'
-import { describeCordoned, isText, printCordoned } from './session.ts'
+import { describeCordoned, isText, printCordoned, printExcluded } from './session.ts'
 
 export interface RunResult extends NodeChanges {
   /** The emptied nodes that the user may now delete. Set only for `kobe node retire`. */
@@ -89,8 +89,9 @@ function printStillCordoned({ context, store }: Run, result: RunResult, ended: O
   const command = store.record.commands.get(node)
   const isInError =
     !another && ended?.phase === 'Failed' && ended.nodes.find(({ step }) => step === 'Failed')?.name === node
-  if (isInError && command && !mayStillRun(command)) context.output.line(`${node} stays cordoned.`)
-  else printCordoned(context, result.cordoned)
+  if (!isInError || command === undefined || mayStillRun(command)) return printCordoned(context, result.cordoned)
+  context.output.line(`${node} stays cordoned.`)
+  printExcluded(context, result.cordoned)
 }
 
 /**

@@ -2,13 +2,16 @@
 
 import type { Node } from '../../../../api/builtin/node.ts'
 import { remedyFor } from '../../../../api/causes.ts'
+import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../../base/some-of.ts'
+import { idleFacts } from '../../../../controllers/cluster/members.ts'
 import { describeOutcome, mayStillRun } from '../../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-release.ts'
 import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
 import { isRetired } from '../../../../core/maintain/retired-nodes.ts'
+import { awaitsUncordon } from '../../../../core/nodes/neighbours/guards.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import type { UnreleasedNode } from '../../../../operator/maintain/node-marks.ts'
@@ -84,6 +87,8 @@ export const unreleasedError = ({ request }: Session, nodes: readonly Unreleased
 export interface CordonedNode {
   readonly node: string
   readonly why: string
+  /** Set if Kobe also keeps the node out of the load balancers. */
+  readonly isExcluded?: true
 }
 
 export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefined): CordonedNode[] {
@@ -94,7 +99,19 @@ export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefi
         isSuspectOfRun(node) ||
         (node.spec?.unschedulable && !record?.options.retirement && record?.commands.has(node.metadata.name)),
     )
-    .map((node) => ({ node: node.metadata.name, why: whyCordoned(node, record) }))
+    .map((node) => ({
+      node: node.metadata.name,
+      why: whyCordoned(node, record),
+      ...(staysExcluded(node, record) && { isExcluded: true }),
+    }))
+}
+
+function staysExcluded(node: Node, record: RunRecord | undefined): boolean {
+  const facts = idleFacts(node)
+  return (
+    facts.guards?.loadBalancers === 'ours' &&
+    (staysCordoned(node, record) || isSuspectOfRun(node) || awaitsUncordon(facts))
+  )
 }
 
 function whyCordoned(node: Node, record: RunRecord | undefined): string {
@@ -111,6 +128,15 @@ function whyCordoned(node: Node, record: RunRecord | undefined): string {
 
 export const describeCordoned = ({ node, why }: CordonedNode): string => `${node} stays cordoned: ${why}`
 
-export function printCordoned({ output }: CommandContext, cordoned: readonly CordonedNode[]): void {
-  for (const one of cordoned) output.say('', describeCordoned(one))
+export function printCordoned(context: CommandContext, cordoned: readonly CordonedNode[]): void {
+  for (const one of cordoned) context.output.say('', describeCordoned(one))
+  printExcluded(context, cordoned)
+}
+
+export function printExcluded({ output }: CommandContext, cordoned: readonly CordonedNode[]): void {
+  const names = cordoned.flatMap(({ node, isExcluded }) => (isExcluded ? node : []))
+  if (names.length === 0) return
+  const subject = names.length === 1 ? `${names[0]} also stays` : `${someOf(names)} also stay`
+  output.say('', `${subject} out of the load balancers. If you uncordon a node by hand, remove its label too:`)
+  output.line(`  kubectl label node ${names.join(' ')} ${Label.excludeFromLoadBalancers}-`)
 }
