@@ -1,10 +1,11 @@
 /** Executes the actions that change a Node. */
 
-import { NODES } from '../../api/builtin/node.ts'
+import { NODES, type Taint } from '../../api/builtin/node.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { renderGuards } from '../../core/nodes/neighbours/guards.ts'
 import type { NodeAction, NodeWrite } from '../../core/nodes/state/action.ts'
+import { DEFAULT_FIELD_MANAGER } from '../../kube/client/request-path.ts'
 import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import type { Marks } from './node-mark.ts'
 import type { ClusterSession } from './sessions.ts'
@@ -13,7 +14,7 @@ import { trimNode } from './trim.ts'
 export interface NodeChange {
   readonly labels?: Readonly<Record<string, string | null>>
   readonly annotations?: Readonly<Record<string, string | null>>
-  readonly spec?: object
+  readonly spec?: { readonly unschedulable?: true | null; readonly taints?: readonly Taint[] }
 }
 
 /** Returns the labels, annotations and spec fields that an action writes to a Node, as the content of a merge patch. */
@@ -23,19 +24,21 @@ export function changeOf(marks: Marks, action: NodeWrite, now: number): NodeChan
       return renderGuards(action, now)
     case 'CordonNode': {
       const { labels, annotations } = renderGuards(action, now)
-      const spec = { unschedulable: true }
+      const spec = { unschedulable: true } as const
       return { labels, annotations: { ...annotations, [marks.cordon]: OPERATOR_NAME }, spec }
     }
     case 'ReleaseNode':
       return released(marks, action, now)
     case 'SuspectNode':
-      return {
-        Cordon: { annotations: { [Annotation.suspectedBy]: marks.owner }, spec: { unschedulable: true } },
-        Uncordon: { annotations: { [Annotation.suspectedBy]: null }, spec: { unschedulable: null } },
-        Forget: { annotations: { [Annotation.suspectedBy]: null } },
-        Close: { spec: { unschedulable: true } },
-        Repeat: { annotations: { [Annotation.restartId]: null } },
-      }[action.change]
+      return (
+        {
+          Cordon: { annotations: { [Annotation.suspectedBy]: marks.owner }, spec: { unschedulable: true } },
+          Uncordon: { annotations: { [Annotation.suspectedBy]: null }, spec: { unschedulable: null } },
+          Forget: { annotations: { [Annotation.suspectedBy]: null } },
+          Close: { spec: { unschedulable: true } },
+          Repeat: { annotations: { [Annotation.restartId]: null } },
+        } as const
+      )[action.change]
     case 'LabelNode':
       return { labels: action.rotation ? { [Label.rotation]: action.rotation } : {}, spec: { taints: action.taints } }
     case 'CarryOver':
@@ -68,15 +71,34 @@ export const isRefusal = (error: unknown): error is KubeError =>
   isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest')
 
 /**
+ * Reports whether somebody else has set the node's present cordon. If a person uncordons a node and cordons it again,
+ * Kobe's annotation stays, and only the manager of the field shows the difference. The caches drop that information.
+ */
+async function hasForeignCordon(client: ClusterSession['client'], node: string): Promise<boolean> {
+  // The documented roles may list Nodes, but not get them.
+  const { items } = await client.list(NODES, { fieldSelector: `metadata.name=${node}` })
+  const setsCordon = ({ fieldsV1 }: { readonly fieldsV1?: unknown }): boolean =>
+    (fieldsV1 as Record<string, Record<string, unknown> | undefined> | undefined)?.['f:spec']?.['f:unschedulable'] !==
+    undefined
+  return (
+    items[0]?.metadata.managedFields?.some((one) => setsCordon(one) && one.manager !== DEFAULT_FIELD_MANAGER) ?? false
+  )
+}
+
+/**
  * Patches a Node and updates the cache. It throws a Conflict if the Node has changed since it was observed, and the
- * next reconcile then plans again.
+ * next reconcile then plans again. An uncordon leaves somebody else's cordon in place, and makes its other changes.
  */
 export async function patchNode(
   { client, nodes }: Pick<ClusterSession, 'client'> & Partial<ClusterSession>,
   { node, uid, resourceVersion }: Pick<NodeWrite, 'node' | 'uid' | 'resourceVersion'>,
   { spec, ...metadata }: NodeChange,
 ): Promise<void> {
-  const body = { metadata: { uid, resourceVersion, ...metadata }, ...(spec === undefined ? {} : { spec }) }
+  const keepsCordon = spec?.unschedulable === null && (await hasForeignCordon(client, node))
+  const body = {
+    metadata: { uid, resourceVersion, ...metadata },
+    ...(spec && { spec: keepsCordon ? { ...spec, unschedulable: true } : spec }),
+  }
   const stored = await client.patch(NODES, { name: node }, { type: 'merge', body })
   nodes?.record(trimNode(stored))
 }

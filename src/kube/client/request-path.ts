@@ -2,7 +2,7 @@
 import type { DraftObject, ResourceType } from '../../api/resource.ts'
 import type { ListOptions, ObjectRef, WatchOptions, WriteOptions } from './client.ts'
 
-const DEFAULT_FIELD_MANAGER = 'kobe-operator'
+export const DEFAULT_FIELD_MANAGER = 'kobe-operator'
 
 function groupPath(type: ResourceType): string {
   return type.group === '' ? `/api/${type.version}` : `/apis/${type.group}/${type.version}`
