@@ -100,6 +100,13 @@ export const GapsSchema = object(
         maxItems: MAX_RECORDED,
       }),
     ),
+    stopped: optional(
+      list(
+        'Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.',
+        GapSchema,
+        { maxItems: MAX_LISTED },
+      ),
+    ),
     omitted: optional(count('How many further outages are not listed in `items`.')),
     unwatched: optional(
       list(

@@ -6501,6 +6501,59 @@ export interface Operations {
           foreseen?: boolean
         }[]
         /**
+         * Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+         *
+         * @maxItems 50
+         *
+         * Items: One outage of a workload or Service.
+         */
+        stopped?: {
+          /**
+           * UID of the workload or Service.
+           */
+          uid: string
+          /**
+           * Its kind, namespace and name.
+           */
+          name: string
+          /**
+           * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
+           */
+          loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
+          /**
+           * For `Majority`: how many Ready members form a majority.
+           */
+          majority?: number
+          /**
+           * For a Service: the workload of its last pod.
+           */
+          workload?: string
+          /**
+           * When the outage began.
+           */
+          since: string
+          /**
+           * How long the outage lasted. Absent until the outage or the operation ends.
+           */
+          seconds?: number
+          /**
+           * Whether the outage still lasted when Kobe last checked.
+           */
+          ongoing?: boolean
+          /**
+           * The first ten nodes that were in progress when the outage began.
+           *
+           * @maxItems 10
+           *
+           * Items: Name of the node.
+           */
+          nodes: string[]
+          /**
+           * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+           */
+          foreseen?: boolean
+        }[]
+        /**
          * How many further outages are not listed in `items`.
          */
         omitted?: number
@@ -8189,6 +8242,59 @@ export interface Operations {
             foreseen?: boolean
           }[]
           /**
+           * Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+           *
+           * @maxItems 50
+           *
+           * Items: One outage of a workload or Service.
+           */
+          stopped?: {
+            /**
+             * UID of the workload or Service.
+             */
+            uid: string
+            /**
+             * Its kind, namespace and name.
+             */
+            name: string
+            /**
+             * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
+             */
+            loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
+            /**
+             * For `Majority`: how many Ready members form a majority.
+             */
+            majority?: number
+            /**
+             * For a Service: the workload of its last pod.
+             */
+            workload?: string
+            /**
+             * When the outage began.
+             */
+            since: string
+            /**
+             * How long the outage lasted. Absent until the outage or the operation ends.
+             */
+            seconds?: number
+            /**
+             * Whether the outage still lasted when Kobe last checked.
+             */
+            ongoing?: boolean
+            /**
+             * The first ten nodes that were in progress when the outage began.
+             *
+             * @maxItems 10
+             *
+             * Items: Name of the node.
+             */
+            nodes: string[]
+            /**
+             * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+             */
+            foreseen?: boolean
+          }[]
+          /**
            * How many further outages are not listed in `items`.
            */
           omitted?: number
@@ -8982,6 +9088,59 @@ export interface Operations {
           foreseen?: boolean
         }[]
         /**
+         * Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+         *
+         * @maxItems 50
+         *
+         * Items: One outage of a workload or Service.
+         */
+        stopped?: {
+          /**
+           * UID of the workload or Service.
+           */
+          uid: string
+          /**
+           * Its kind, namespace and name.
+           */
+          name: string
+          /**
+           * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
+           */
+          loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
+          /**
+           * For `Majority`: how many Ready members form a majority.
+           */
+          majority?: number
+          /**
+           * For a Service: the workload of its last pod.
+           */
+          workload?: string
+          /**
+           * When the outage began.
+           */
+          since: string
+          /**
+           * How long the outage lasted. Absent until the outage or the operation ends.
+           */
+          seconds?: number
+          /**
+           * Whether the outage still lasted when Kobe last checked.
+           */
+          ongoing?: boolean
+          /**
+           * The first ten nodes that were in progress when the outage began.
+           *
+           * @maxItems 10
+           *
+           * Items: Name of the node.
+           */
+          nodes: string[]
+          /**
+           * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+           */
+          foreseen?: boolean
+        }[]
+        /**
          * How many further outages are not listed in `items`.
          */
         omitted?: number
@@ -9529,6 +9688,59 @@ export interface Operations {
          * Items: One outage of a workload or Service.
          */
         items?: {
+          /**
+           * UID of the workload or Service.
+           */
+          uid: string
+          /**
+           * Its kind, namespace and name.
+           */
+          name: string
+          /**
+           * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
+           */
+          loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
+          /**
+           * For `Majority`: how many Ready members form a majority.
+           */
+          majority?: number
+          /**
+           * For a Service: the workload of its last pod.
+           */
+          workload?: string
+          /**
+           * When the outage began.
+           */
+          since: string
+          /**
+           * How long the outage lasted. Absent until the outage or the operation ends.
+           */
+          seconds?: number
+          /**
+           * Whether the outage still lasted when Kobe last checked.
+           */
+          ongoing?: boolean
+          /**
+           * The first ten nodes that were in progress when the outage began.
+           *
+           * @maxItems 10
+           *
+           * Items: Name of the node.
+           */
+          nodes: string[]
+          /**
+           * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+           */
+          foreseen?: boolean
+        }[]
+        /**
+         * Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+         *
+         * @maxItems 50
+         *
+         * Items: One outage of a workload or Service.
+         */
+        stopped?: {
           /**
            * UID of the workload or Service.
            */
@@ -10166,6 +10378,59 @@ export interface Operations {
             foreseen?: boolean
           }[]
           /**
+           * Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+           *
+           * @maxItems 50
+           *
+           * Items: One outage of a workload or Service.
+           */
+          stopped?: {
+            /**
+             * UID of the workload or Service.
+             */
+            uid: string
+            /**
+             * Its kind, namespace and name.
+             */
+            name: string
+            /**
+             * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
+             */
+            loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
+            /**
+             * For `Majority`: how many Ready members form a majority.
+             */
+            majority?: number
+            /**
+             * For a Service: the workload of its last pod.
+             */
+            workload?: string
+            /**
+             * When the outage began.
+             */
+            since: string
+            /**
+             * How long the outage lasted. Absent until the outage or the operation ends.
+             */
+            seconds?: number
+            /**
+             * Whether the outage still lasted when Kobe last checked.
+             */
+            ongoing?: boolean
+            /**
+             * The first ten nodes that were in progress when the outage began.
+             *
+             * @maxItems 10
+             *
+             * Items: Name of the node.
+             */
+            nodes: string[]
+            /**
+             * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+             */
+            foreseen?: boolean
+          }[]
+          /**
            * How many further outages are not listed in `items`.
            */
           omitted?: number
@@ -10739,6 +11004,59 @@ export interface Operations {
            * Items: One outage of a workload or Service.
            */
           items?: {
+            /**
+             * UID of the workload or Service.
+             */
+            uid: string
+            /**
+             * Its kind, namespace and name.
+             */
+            name: string
+            /**
+             * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
+             */
+            loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
+            /**
+             * For `Majority`: how many Ready members form a majority.
+             */
+            majority?: number
+            /**
+             * For a Service: the workload of its last pod.
+             */
+            workload?: string
+            /**
+             * When the outage began.
+             */
+            since: string
+            /**
+             * How long the outage lasted. Absent until the outage or the operation ends.
+             */
+            seconds?: number
+            /**
+             * Whether the outage still lasted when Kobe last checked.
+             */
+            ongoing?: boolean
+            /**
+             * The first ten nodes that were in progress when the outage began.
+             *
+             * @maxItems 10
+             *
+             * Items: Name of the node.
+             */
+            nodes: string[]
+            /**
+             * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+             */
+            foreseen?: boolean
+          }[]
+          /**
+           * Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+           *
+           * @maxItems 50
+           *
+           * Items: One outage of a workload or Service.
+           */
+          stopped?: {
             /**
              * UID of the workload or Service.
              */
@@ -11468,6 +11786,59 @@ export interface Operations {
          * Items: One outage of a workload or Service.
          */
         items?: {
+          /**
+           * UID of the workload or Service.
+           */
+          uid: string
+          /**
+           * Its kind, namespace and name.
+           */
+          name: string
+          /**
+           * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
+           */
+          loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
+          /**
+           * For `Majority`: how many Ready members form a majority.
+           */
+          majority?: number
+          /**
+           * For a Service: the workload of its last pod.
+           */
+          workload?: string
+          /**
+           * When the outage began.
+           */
+          since: string
+          /**
+           * How long the outage lasted. Absent until the outage or the operation ends.
+           */
+          seconds?: number
+          /**
+           * Whether the outage still lasted when Kobe last checked.
+           */
+          ongoing?: boolean
+          /**
+           * The first ten nodes that were in progress when the outage began.
+           *
+           * @maxItems 10
+           *
+           * Items: Name of the node.
+           */
+          nodes: string[]
+          /**
+           * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+           */
+          foreseen?: boolean
+        }[]
+        /**
+         * Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+         *
+         * @maxItems 50
+         *
+         * Items: One outage of a workload or Service.
+         */
+        stopped?: {
           /**
            * UID of the workload or Service.
            */
@@ -13223,6 +13594,59 @@ export interface Operations {
            * Items: One outage of a workload or Service.
            */
           items?: {
+            /**
+             * UID of the workload or Service.
+             */
+            uid: string
+            /**
+             * Its kind, namespace and name.
+             */
+            name: string
+            /**
+             * What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs.
+             */
+            loses: 'EveryPod' | 'Majority' | 'LoadBalancer'
+            /**
+             * For `Majority`: how many Ready members form a majority.
+             */
+            majority?: number
+            /**
+             * For a Service: the workload of its last pod.
+             */
+            workload?: string
+            /**
+             * When the outage began.
+             */
+            since: string
+            /**
+             * How long the outage lasted. Absent until the outage or the operation ends.
+             */
+            seconds?: number
+            /**
+             * Whether the outage still lasted when Kobe last checked.
+             */
+            ongoing?: boolean
+            /**
+             * The first ten nodes that were in progress when the outage began.
+             *
+             * @maxItems 10
+             *
+             * Items: Name of the node.
+             */
+            nodes: string[]
+            /**
+             * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+             */
+            foreseen?: boolean
+          }[]
+          /**
+           * Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+           *
+           * @maxItems 50
+           *
+           * Items: One outage of a workload or Service.
+           */
+          stopped?: {
             /**
              * UID of the workload or Service.
              */

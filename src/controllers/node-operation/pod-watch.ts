@@ -131,10 +131,16 @@ export class PodWatch {
     )
     if (before && !after && isPreempted(object)) this.#preempted.push({ at, pod: before })
     if (before && after && sameStatus(before.metadata.labels, after.metadata.labels)) return
-    if (before ?? after) this.#events?.push({ at, before, after, isDone: hasStoppedItself({ type, object }) })
+    const change = { type, object }
+    if (before ?? after)
+      this.#events?.push({ at, before, after, isDone: hasStoppedItself(change), isDeleted: isPlainlyDeleted(change) })
     if ((this.#events?.length ?? 0) > MAX_EVENTS) this.#events = undefined
   }
 }
 
 const hasStoppedItself = ({ type, object }: Change<TrimmedPod>): boolean =>
   type !== 'DELETED' && !isDeleting(object) && (object.spec?.restartPolicy ?? 'Always') !== 'Always'
+
+const isPlainlyDeleted = ({ type, object }: Change<TrimmedPod>): boolean =>
+  (type === 'DELETED' || isDeleting(object)) &&
+  !object.status?.conditions?.some((one) => one.type === 'DisruptionTarget')

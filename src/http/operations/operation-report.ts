@@ -189,6 +189,9 @@ function omissionsOf(
     recorded?.verdicts?.length === MAX_VERDICTS && `Only the last ${MAX_VERDICTS} verdicts of checks are kept.`,
     gaps === undefined && 'Gaps were not recorded.',
     gaps?.omitted && `${plural(gaps.omitted, 'shorter gap is', 'shorter gaps are')} not listed.`,
+    ...(gaps?.stopped ?? []).map(
+      ({ name, since }) => `Somebody else stopped ${name} at ${since}, probably on purpose, so it has no gap.`,
+    ),
     ...(gaps?.unwatched ?? []).map(
       ({ since, until }) =>
         `Kobe may have missed steps and gaps from ${since} to ${until}. The times of the nodes that were in progress then are not exact.`,

@@ -750,6 +750,75 @@ spec:
                           - loses
                           - since
                           - nodes
+                    stopped:
+                      description: Workloads of other operators, and their Services, whose pods somebody else deleted and that got no new ones. They have probably been scaled to zero, which is no outage.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: One outage of a workload or Service.
+                        type: object
+                        properties:
+                          uid:
+                            description: UID of the workload or Service.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          name:
+                            description: Its kind, namespace and name.
+                            minLength: 1
+                            maxLength: 400
+                            type: string
+                          loses:
+                            type: string
+                            enum:
+                              - EveryPod
+                              - Majority
+                              - LoadBalancer
+                            description: "What the workload or Service lacked. `EveryPod`: a Ready pod. `Majority`: a majority of Ready members. `LoadBalancer`: a Ready pod on a node in the load balancers, which `externalTrafficPolicy: Local` needs."
+                          majority:
+                            description: "For `Majority`: how many Ready members form a majority."
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                          workload:
+                            description: "For a Service: the workload of its last pod."
+                            minLength: 1
+                            maxLength: 400
+                            type: string
+                          since:
+                            description: When the outage began.
+                            format: date-time
+                            type: string
+                          seconds:
+                            description: How long the outage lasted. Absent until the outage or the operation ends.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                          ongoing:
+                            description: Whether the outage still lasted when Kobe last checked.
+                            type: boolean
+                          nodes:
+                            description: The first ten nodes that were in progress when the outage began.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 10
+                            type: array
+                            items:
+                              description: Name of the node.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                          foreseen:
+                            description: Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
+                            type: boolean
+                        required:
+                          - uid
+                          - name
+                          - loses
+                          - since
+                          - nodes
                     omitted:
                       description: How many further outages are not listed in `items`.
                       format: int32

@@ -10,7 +10,7 @@ export type OwnerKind = Pick<OwnerReference, 'apiVersion' | 'kind'>
 
 export const kindKey = ({ apiVersion, kind }: OwnerKind): string => `${apiVersion}/${kind}`
 
-function hasOtherOwner(pod: TrimmedPod): boolean {
+export function hasOtherOwner(pod: TrimmedPod): boolean {
   const { apiVersion = 'apps/v1', kind } = controllerOf(pod) ?? {}
   const isOther = apiVersion === 'v1' ? kind === 'ReplicationController' : !/^(apps|batch)\//.test(apiVersion)
   return isOther && !belongsToNode(pod)

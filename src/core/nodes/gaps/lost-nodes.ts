@@ -20,6 +20,8 @@ export interface PodEvent {
   readonly after: TrimmedPod | undefined
   /** Whether the pod is meant to run to completion and has stopped by itself, which does not start a gap. */
   readonly isDone?: boolean
+  /** Whether somebody has deleted the pod, as opposed to an eviction, a preemption or the loss of its node. */
+  readonly isDeleted?: boolean
 }
 
 export const subjectKey = ({ uid, loses }: Subject | RecordedGap): string => `${uid}/${loses}`

@@ -20,6 +20,7 @@ import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { type BackdatedGaps, backdatedGaps, type PodEvent, subjectKey } from './lost-nodes.ts'
 import { longestFirst, secondsOf } from './report-gaps.ts'
+import { fateOfStopped, mayBeStopped } from './stopped-owners.ts'
 import {
   endangeredLoadBalancers,
   isDismissed,
@@ -40,17 +41,20 @@ const instant = (at: number): string => new Date(at).toISOString()
 class Ledger {
   readonly open: Map<string, RecordedGap>
   closed: RecordedGap[]
+  /** The gaps that may be a scale to zero (`stopped-owners.ts`). */
+  readonly stopped: Map<string, RecordedGap>
   readonly #nodes: string[]
   readonly #forecast: GapRecord['forecast']
 
-  constructor({ entries }: RunFacts, { items = [], forecast }: GapRecord) {
+  constructor({ entries }: RunFacts, { items = [], stopped = [], forecast }: GapRecord) {
+    this.stopped = new Map(stopped.map((gap) => [subjectKey(gap), gap]))
     this.open = new Map(items.flatMap((gap) => (gap.ongoing ? [[subjectKey(gap), gap]] : [])))
     this.closed = items.filter(({ ongoing }) => !ongoing)
     this.#nodes = [...entries.keys()].slice(0, MAX_NODES)
     this.#forecast = forecast
   }
 
-  begin({ pods: _now, ...subject }: Subject, at: number, nodes = this.#nodes): void {
+  begin({ pods: _now, ...subject }: Subject, at: number, nodes = this.#nodes, list = this.open): void {
     const foreseen = this.#forecast?.some((name) => name === subject.name || name === subject.workload)
     const gap = omitUndefined<RecordedGap>({
       ...subject,
@@ -59,7 +63,20 @@ class Ledger {
       nodes,
       foreseen,
     })
-    if (!this.open.has(subjectKey(gap))) this.open.set(subjectKey(gap), gap)
+    if (!this.open.has(subjectKey(gap)) && !this.stopped.has(subjectKey(gap))) list.set(subjectKey(gap), gap)
+  }
+
+  stop(subject: Subject, at: number): void {
+    this.begin(subject, at, this.#nodes, this.stopped)
+  }
+
+  /** Makes a gap of each stopped subject whose pods have been replaced, and forgets those that were scaled up again. */
+  reviewStopped(scheduling: SchedulingFacts): void {
+    for (const [key, gap] of this.stopped) {
+      const fate = fateOfStopped(scheduling, gap)
+      if (fate !== 'stopped') this.stopped.delete(key)
+      if (fate === 'replaced') this.open.set(key, gap)
+    }
   }
 
   backdate({ subject, from, gaps }: BackdatedGaps): void {
@@ -78,6 +95,7 @@ class Ledger {
   end(subject: Subject | RecordedGap, at: number, leastMs = 0): void {
     const gap = this.open.get(subjectKey(subject))
     this.open.delete(subjectKey(subject))
+    this.stopped.delete(subjectKey(subject))
     if (gap === undefined || at - momentOf(gap.since, at) < leastMs) return
     this.closed.push(omitUndefined<RecordedGap>({ ...gap, ongoing: undefined, seconds: secondsOf(gap, at) }))
   }
@@ -102,6 +120,7 @@ export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched)
   if (scheduling === undefined) return record
   const ledger = new Ledger(facts, record)
   replay(facts, scheduling, ledger, events ?? [])
+  ledger.reviewStopped(scheduling)
   for (const backdated of backdatedGaps(facts, scheduling, history)) ledger.backdate(backdated)
   endGapsThatAreOver(facts, scheduling, ledger)
   const suspects = [
@@ -116,6 +135,7 @@ export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched)
   return omitUndefined<GapRecord>({
     ...record,
     items,
+    stopped: bounded([...ledger.stopped.values()], MAX_LISTED),
     omitted: (record.omitted ?? 0) + ledger.closed.length + ledger.open.size - (items?.length ?? 0) || undefined,
     unwatched: events === undefined ? withUnwatched(record, facts.now) : record.unwatched,
     watchedUntil: instant(Math.min(facts.now, Math.max(heardAt, momentOf(facts.lock.startedAt, 0)))),
@@ -123,11 +143,11 @@ export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched)
 }
 
 /** Returns a change of +1 or -1 for each workload or Service that gains or loses a Ready pod through the event. */
-function stepsOf(facts: RunFacts, scheduling: SchedulingFacts, { at, before, after, isDone }: PodEvent) {
+function stepsOf(facts: RunFacts, scheduling: SchedulingFacts, { at, before, after, isDone, isDeleted }: PodEvent) {
   const of = (pod: TrimmedPod | undefined, change: number) =>
     pod === undefined
       ? []
-      : subjectsOfPod(facts, scheduling, pod).map((subject) => ({ subject, pod, change, at, isDone }))
+      : subjectsOfPod(facts, scheduling, pod).map((subject) => ({ subject, pod, change, at, isDone, isDeleted }))
   const bySubject = Map.groupBy([...of(before, -1), ...of(after, 1)], ({ subject }) => subjectKey(subject))
   return [...bySubject.values()].filter(({ length }) => length === 1).flat()
 }
@@ -144,11 +164,15 @@ function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, ev
     !isDismissed(scheduling, pod) ||
     (facts.entries.has(nodeNameOf(pod)) && mayBeStranded(facts, scheduling, ownerName(pod)))
   for (const { subject, change } of steps) move(subject, -change)
-  for (const { subject, pod, change, at, isDone } of steps) {
+  const begin = ({ subject, pod, at, isDeleted }: (typeof steps)[number]): void =>
+    isDeleted && mayBeStopped(facts, pod) ? ledger.stop(subject, at) : ledger.begin(subject, at)
+  for (const step of steps) {
+    const { subject, pod, change, at, isDone } = step
     const ready = move(subject, change)
     const needed = subject.majority ?? 1
+    if (ready >= needed && ledger.stopped.has(subjectKey(subject))) ledger.reviewStopped(scheduling)
     if (ready >= needed) ledger.end(subject, at)
-    else if (ready - change === needed && !isDone && isWanted(pod)) ledger.begin(subject, at)
+    else if (ready - change === needed && !isDone && isWanted(pod)) begin(step)
   }
 }
 

@@ -57,7 +57,7 @@ export function namesOfOngoingGaps({ items = [] }: Pick<GapRecord, 'items'> = {}
 
 /** Returns one sentence for each kind of gap in the record. A Service's gap is left out if a gap of its workload began at the same time. */
 export function describeGaps(record: GapRecord | undefined, now: number): string[] {
-  const { items = [], omitted, unwatched = [] } = record ?? {}
+  const { items = [], stopped = [], omitted, unwatched = [] } = record ?? {}
   const isImplied = ({ workload, since }: RecordedGap): boolean =>
     items.some((gap) => gap.name === workload && gap.since === since && gap.loses === 'EveryPod')
   const totals = (loses: RecordedGap['loses']): string[] =>
@@ -78,6 +78,9 @@ export function describeGaps(record: GapRecord | undefined, now: number): string
     ...titled('Without a Ready pod', totals('EveryPod')),
     ...titled('Without a majority', totals('Majority')),
     ...titled('Without a pod in its load balancer', totals('LoadBalancer')),
+    ...titled('Stopped by somebody else, probably on purpose', [
+      ...new Set(stopped.map((one) => one.workload ?? one.name)),
+    ]),
     ...titled('Further gaps', omitted ? [String(omitted)] : []),
     ...titled('Not watched for gaps', blind),
   ]

@@ -122,10 +122,9 @@ export const finalMessage = (facts: RunFacts, outcome: Outcome): string =>
  * unless that list is incomplete.
  */
 function causeOf(facts: RunFacts, outcome: Outcome): string {
-  const { omitted, unwatched } = facts.observed.gaps ?? {}
-  return fitStatus(
-    details(facts, outcome, omitted || unwatched ? describeInterruptions(facts) : otherInterruptions(facts)),
-  )
+  const { omitted, unwatched, stopped } = facts.observed.gaps ?? {}
+  const isComplete = !omitted && !unwatched && !stopped
+  return fitStatus(details(facts, outcome, isComplete ? otherInterruptions(facts) : describeInterruptions(facts)))
 }
 
 function details(facts: RunFacts, outcome: Outcome, interruptions: readonly string[]): string {

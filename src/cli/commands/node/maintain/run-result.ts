@@ -89,9 +89,10 @@ function printStillCordoned({ context, store }: Run, result: RunResult, ended: O
   const command = store.record.commands.get(node)
   const isInError =
     !another && ended?.phase === 'Failed' && ended.nodes.find(({ step }) => step === 'Failed')?.name === node
-  if (!isInError || command === undefined || mayStillRun(command)) return printCordoned(context, result.cordoned)
-  context.output.line(`${node} stays cordoned.`)
-  printExcluded(context, result.cordoned)
+  if (isInError && command !== undefined && !mayStillRun(command)) {
+    context.output.line(`${node} stays cordoned.`)
+    printExcluded(context, result.cordoned)
+  } else printCordoned(context, result.cordoned)
 }
 
 /**
