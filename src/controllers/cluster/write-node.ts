@@ -70,6 +70,11 @@ function released(marks: Marks, action: Extract<NodeAction, { kind: 'ReleaseNode
 export const isRefusal = (error: unknown): error is KubeError =>
   isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest')
 
+interface FieldManager {
+  readonly manager?: string
+  readonly fieldsV1?: { readonly 'f:spec'?: { readonly 'f:unschedulable'?: object } }
+}
+
 /**
  * Reports whether somebody else has set the node's present cordon. If a person uncordons a node and cordons it again,
  * Kobe's annotation stays, and only the manager of the field shows the difference. The caches drop that information.
@@ -77,11 +82,9 @@ export const isRefusal = (error: unknown): error is KubeError =>
 async function hasForeignCordon(client: ClusterSession['client'], node: string): Promise<boolean> {
   // The documented roles may list Nodes, but not get them.
   const { items } = await client.list(NODES, { fieldSelector: `metadata.name=${node}` })
-  const setsCordon = ({ fieldsV1 }: { readonly fieldsV1?: unknown }): boolean =>
-    (fieldsV1 as Record<string, Record<string, unknown> | undefined> | undefined)?.['f:spec']?.['f:unschedulable'] !==
-    undefined
-  return (
-    items[0]?.metadata.managedFields?.some((one) => setsCordon(one) && one.manager !== DEFAULT_FIELD_MANAGER) ?? false
+  const managers = (items[0]?.metadata.managedFields ?? []) as readonly FieldManager[]
+  return managers.some(
+    ({ manager, fieldsV1 }) => manager !== DEFAULT_FIELD_MANAGER && fieldsV1?.['f:spec']?.['f:unschedulable'],
   )
 }
 

@@ -143,6 +143,6 @@ export function outageText({ gaps, result, message, reason }: OperationView): st
   // A service can suffer while all of its pods are Ready, so it would mislead to say that nothing went down.
   const hasSuffered = [result?.headline, message].some((text) => text?.includes(SERVICE_CHECK_FAILED))
   if (hasSuffered || reason === NodeReason.HealthCheckFailing) return undefined
-  if (gaps === undefined || (gaps.unwatched ?? gaps.stopped) !== undefined) return undefined
+  if (gaps === undefined || [gaps.unwatched, gaps.stopped].some(Boolean)) return undefined
   return gaps.items?.length ? 'Every workload that went down is back' : 'No workload went down'
 }

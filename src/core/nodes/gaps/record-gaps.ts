@@ -166,12 +166,15 @@ function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, ev
   for (const { subject, change } of steps) move(subject, -change)
   const begin = ({ subject, pod, at, isDeleted }: (typeof steps)[number]): void =>
     isDeleted && mayBeStopped(facts, pod) ? ledger.stop(subject, at) : ledger.begin(subject, at)
+  const end = ({ subject, at }: (typeof steps)[number]): void => {
+    if (ledger.stopped.has(subjectKey(subject))) ledger.reviewStopped(scheduling)
+    ledger.end(subject, at)
+  }
   for (const step of steps) {
-    const { subject, pod, change, at, isDone } = step
+    const { subject, pod, change, isDone } = step
     const ready = move(subject, change)
     const needed = subject.majority ?? 1
-    if (ready >= needed && ledger.stopped.has(subjectKey(subject))) ledger.reviewStopped(scheduling)
-    if (ready >= needed) ledger.end(subject, at)
+    if (ready >= needed) end(step)
     else if (ready - change === needed && !isDone && isWanted(pod)) begin(step)
   }
 }
