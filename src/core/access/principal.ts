@@ -3,6 +3,7 @@
 import type { AccessPolicy, AccessPolicySpec } from '../../api/v1alpha1/access-policy.ts'
 import { MAX_CLAIM_LENGTH, MAX_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import { isIdentityWhole, isSingle, lackedByIdentity, renderIdentity, valueAt } from './identity.ts'
+import { isOpenRule } from './public-issuers.ts'
 import { type AppliedRule, applyRule, conditionsOf, firstRule, type GivesRoot } from './rule.ts'
 
 export type AuthMethod = keyof AccessPolicySpec['auth']
@@ -56,7 +57,10 @@ const MAX_VALUES_LENGTH = 80
  */
 export function whyNoPrincipal({ policy, claims }: VerifiedCredential): string {
   const holds = ({ claim, value }: RequesterClaim) => valuesOf(claims, claim).includes(value)
-  const [unmet = []] = policy.spec.rules
+  const closed = policy.spec.rules.filter((rule) => !isOpenRule(policy, rule))
+  if (closed.length === 0 && policy.spec.rules.length > 0)
+    return 'anybody can get a token of this issuer, and no rule matches on a claim that says whose token it is'
+  const [unmet = []] = closed
     .map((rule) => conditionsOf(rule).filter((accepted) => !accepted.some(holds)))
     .sort((left, right) => left.length - right.length)
   const names = new Set([...unmet.flat().map(({ claim }) => claim), ...lackedByIdentity(policy.spec.identity, claims)])

@@ -1,9 +1,8 @@
 /**
- * Finds AccessPolicy rules that admit strangers. Anybody can get a token for any audience from a public OIDC issuer
- * such as GitHub Actions, so a rule must match a claim that identifies the token's owner.
+ * Finds the AccessPolicy rules that strangers could match. Anybody can get a token for any audience from a public OIDC
+ * issuer such as GitHub Actions, so only a rule that matches a claim about the token's owner admits a caller.
  */
-import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
-import { conditionsOf } from './rule.ts'
+import type { AccessPolicy, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 
 interface PublicIssuer {
   readonly everybody: string
@@ -42,15 +41,24 @@ const PUBLIC_ISSUERS: ReadonlyMap<string, PublicIssuer> = new Map([
   ],
 ])
 
-/** Returns one sentence for each rule that strangers can match. */
-export function openRules({ spec }: AccessPolicy): string[] {
-  const issuer = PUBLIC_ISSUERS.get(spec.auth.oidc?.issuer ?? '')
-  if (issuer === undefined) return []
-  return spec.rules.flatMap((rule, index) => {
-    const names = conditionsOf(rule).map(([first]) => first?.claim)
-    if (names.some((name) => name === undefined || issuer.claims.includes(name))) return []
+const issuerOf = ({ spec }: AccessPolicy): PublicIssuer | undefined => PUBLIC_ISSUERS.get(spec.auth.oidc?.issuer ?? '')
+
+const claimNames = ({ match }: AccessRule): string[] => [...Object.keys(match?.claims ?? {}), match?.claim ?? []].flat()
+
+/** Reports whether anybody could get a token that matches the rule. */
+export function isOpenRule(policy: AccessPolicy, rule: AccessRule): boolean {
+  const issuer = issuerOf(policy)
+  return issuer !== undefined && !claimNames(rule).some((name) => issuer.claims.includes(name))
+}
+
+/** Returns one sentence for each rule that admits nobody by itself, because strangers could match it. */
+export function openRules(policy: AccessPolicy): string[] {
+  const issuer = issuerOf(policy)
+  return policy.spec.rules.flatMap((rule, index) => {
+    if (issuer === undefined || !isOpenRule(policy, rule)) return []
+    const names = claimNames(rule)
     const why =
       names.length === 0 ? 'it has no `match`' : `\`${names.join('` with `')}\` does not say whose token it is`
-    return `spec.rules[${index}] admits ${issuer.everybody}, because ${why}; match on a claim such as \`${issuer.claims[0]}\``
+    return `spec.rules[${index}] applies only to callers whom another rule admits: it would admit ${issuer.everybody}, because ${why}; match on a claim such as \`${issuer.claims[0]}\``
   })
 }

@@ -5,6 +5,7 @@ import type { AccessPolicy, AccessRule, ClusterVerb } from '../../api/v1alpha1/a
 import type { RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
+import { isOpenRule } from './public-issuers.ts'
 
 /** Returns a rule's conditions. Each condition is a list of accepted claims, and a requester must have one claim from every list. */
 export function conditionsOf({ match }: AccessRule): RequesterClaim[][] {
@@ -17,9 +18,16 @@ export function conditionsOf({ match }: AccessRule): RequesterClaim[][] {
   return conditions.length > 0 ? conditions : [[]]
 }
 
-/** Returns the policy's first rule that matches the requester. A rule without `match` matches everybody. */
-export const firstRule = ({ spec }: AccessPolicy, holds: (claim: RequesterClaim) => boolean): AccessRule | undefined =>
-  spec.rules.find((rule) => conditionsOf(rule).every((accepted) => accepted.some(holds)))
+/**
+ * Returns the policy's first rule that matches the requester. A rule without `match` matches everybody. A rule that any
+ * user of a public issuer could match applies only if the requester also matches a rule that names its owner. It is not
+ * simply skipped, because it may be there to keep some jobs, such as pull requests, from a later and wider rule.
+ */
+export function firstRule(policy: AccessPolicy, holds: (claim: RequesterClaim) => boolean): AccessRule | undefined {
+  const matches = (rule: AccessRule) => conditionsOf(rule).every((accepted) => accepted.some(holds))
+  const { rules } = policy.spec
+  return rules.some((rule) => !isOpenRule(policy, rule) && matches(rule)) ? rules.find(matches) : undefined
+}
 
 /** The maximum lease lifetime under a rule whose `maxTtl` cannot be parsed. */
 const FALLBACK_MAX_TTL_MS = 3_600_000

@@ -16,7 +16,7 @@ import { getIfPresent } from '../../kube/get-if-present.ts'
 
 const VERDICTS: Readonly<Record<PolicyNote['reason'], (message: string) => Verdict>> = {
   CredentialMissing: (message) => error(message, "create that Secret in the policy's namespace"),
-  OpenToEverybody: (message) => error(message, 'add that claim to the rule, under `match.claims`'),
+  OpenToEverybody: (message) => warning(message, 'add that claim to the rule, under `match.claims`'),
   SharedIdentity: (message) => warning(message, "write each person's name as the comment of their key"),
   SpecIgnored: (message) => warning(message, 'correct or remove that part of the policy'),
 }

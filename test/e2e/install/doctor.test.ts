@@ -216,7 +216,7 @@ test.runIf(needs('kubectl'))(
       .toEqual({
         code: 13,
         problems: saying(
-          /^error policy a: .*admits every repository/,
+          /^warning policy a: .*would admit every repository/,
           /^error policy b: the keys of its issuer cannot be read: .*404/,
           /^error policy c: the Secret .* is missing/,
           /^warning policy d: the SSH keys \S+, \S+ are all ubuntu@laptop/,

@@ -85,7 +85,7 @@ test('a withdrawn key ends after five minutes, and known keys outlast an outage 
   expect(await outcome(lasting())).toBe('accepted')
 })
 
-test('a policy that admits everybody, or nobody, is reported and offers no login', async () => {
+test('a policy that would admit everybody, or admits nobody, is reported and offers no login', async () => {
   const { add, outcome, world } = await newWorld()
   await add('a', { audience: [], clientId: 'cli' })
   expect(await outcome(lasting())).toBe('no_matching_policy')
@@ -96,7 +96,7 @@ test('a policy that admits everybody, or nobody, is reported and offers no login
   expect(notes).toEqual([
     { reason: 'SpecIgnored', message: expect.stringContaining('it needs `audience`') },
     { reason: 'SpecIgnored', message: expect.stringContaining('`issuer` must be an https URL') },
-    { reason: 'OpenToEverybody', message: expect.stringContaining('c: spec.rules[0] admits every repository') },
+    { reason: 'OpenToEverybody', message: expect.stringContaining('c: spec.rules[0] applies only to callers') },
   ])
   expect(world.logs.filter(({ level }) => level === 'warn')).toHaveLength(3)
   expect((await world.call('GET', '/.well-known/kunobi-auth')).status).toBe(404)
