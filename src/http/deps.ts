@@ -66,10 +66,12 @@ export interface DiagnosticsReader {
 }
 
 export interface LoginLinks {
-  /** Returns the path of a link that hands this token to a browser. */
+  /** Returns the path of a link that logs a browser in with the rights of this token. */
   issue(token: string): string
-  /** Returns the token for the code in a login link. Each code works only once. */
+  /** Returns a new session token for the code in a login link. Each code works only once. */
   redeem(code: string): string | undefined
+  /** Returns the token that a session token stands for, or undefined for any other text. */
+  tokenOf(session: string): string | undefined
 }
 
 /**

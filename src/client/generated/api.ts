@@ -14258,7 +14258,7 @@ export interface Operations {
     }
   }
   /**
-   * Exchange a login link for its token.
+   * Exchange a login link for a session token.
    */
   redeemLoginLink: {
     /**
@@ -14275,7 +14275,7 @@ export interface Operations {
      */
     answer: {
       /**
-       * The bearer token that made the link.
+       * A bearer token with the rights of the one that made the link. It ends when Kobe stops.
        */
       token: string
     }

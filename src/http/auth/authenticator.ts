@@ -14,8 +14,9 @@ import {
   whyNoPrincipal,
 } from '../../core/access/principal.ts'
 import type { GivesRoot } from '../../core/access/rule.ts'
+import type { LoginLinks } from '../deps.ts'
 import { ApiError } from '../errors.ts'
-import type { Credential, CredentialVerifier, PolicyNote } from './credential-verifier.ts'
+import { bearerOf, type Credential, type CredentialVerifier, type PolicyNote } from './credential-verifier.ts'
 import { refuse } from './refusal.ts'
 
 interface AuthMethodView {
@@ -40,6 +41,7 @@ interface AuthenticatorDeps {
   /** Returns all AccessPolicies, sorted by name. */
   policies(): readonly AccessPolicy[]
   readonly givesRoot?: GivesRoot
+  readonly loginLinks?: Pick<LoginLinks, 'tokenOf'> | undefined
   onSuccess(provider: string, method: AuthMethod): void
   onFailure(refusal: string): void
 }
@@ -48,6 +50,7 @@ export function createAuthenticator({
   verifiers,
   policies,
   givesRoot,
+  loginLinks,
   onSuccess,
   onFailure,
 }: AuthenticatorDeps): Authenticator {
@@ -55,7 +58,12 @@ export function createAuthenticator({
   return {
     async authenticate(credential) {
       try {
-        const session = await firstWithRule(proofs(verifiers, credential, policies()), credential, givesRoot)
+        const accepted = proofs(
+          verifiers,
+          { credential, authorization: authorizationOf(credential, loginLinks) },
+          policies(),
+        )
+        const session = await firstWithRule(accepted, credential, givesRoot)
         onSuccess(session.principal.policyName, session.method)
         return session
       } catch (error) {
@@ -99,16 +107,29 @@ async function firstWithRule(
   throw denial(credential, withoutRule)
 }
 
+/** Returns the `Authorization` header to verify, in which the session token of a login link is replaced by the token that made the link. */
+function authorizationOf(credential: Credential, links: AuthenticatorDeps['loginLinks']): string | undefined {
+  if (credential instanceof URLSearchParams) return undefined
+  const { authorization } = credential.headers
+  const token = links?.tokenOf(bearerOf(authorization) ?? '')
+  return token === undefined ? authorization : `Bearer ${token}`
+}
+
+interface Presented {
+  readonly credential: Credential
+  readonly authorization: string | undefined
+}
+
 /** Lazily yields one verified credential for each policy that accepts the credential. */
 async function* proofs(
   verifiers: readonly CredentialVerifier[],
-  credential: Credential,
+  presented: Presented,
   policies: readonly AccessPolicy[],
 ): AsyncIterable<VerifiedCredential> {
   for (const verifier of verifiers) {
     let rest = policies.filter(({ spec }) => spec.auth[verifier.method] !== undefined)
     for (;;) {
-      const verified = await verify(verifier, credential, rest)
+      const verified = await verify(verifier, presented, rest)
       if (verified === undefined) break
       yield verified
       rest = rest.slice(rest.indexOf(verified.policy) + 1)
@@ -116,9 +137,12 @@ async function* proofs(
   }
 }
 
-async function verify(verifier: CredentialVerifier, credential: Credential, policies: readonly AccessPolicy[]) {
+async function verify(
+  verifier: CredentialVerifier,
+  { credential, authorization }: Presented,
+  policies: readonly AccessPolicy[],
+) {
   if (credential instanceof URLSearchParams) return verifier.verifySigned?.(credential, policies)
-  const { authorization } = credential.headers
   return authorization === undefined ? undefined : await verifier.verify(authorization, policies, credential)
 }
 

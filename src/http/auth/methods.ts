@@ -32,6 +32,7 @@ export function authenticatorFor(deps: HttpDeps, metrics: HttpMetrics): Authenti
       createSshVerifier(deps, policies),
     ],
     policies,
+    loginLinks: deps.loginLinks,
     givesRoot: rootPoolsIn(caches.pools, namespace),
     onSuccess: (provider, method) => metrics.authSuccess.inc({ provider, method }),
     onFailure: (reason) => metrics.authFailure.inc({ provider: 'all', reason }),

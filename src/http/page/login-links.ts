@@ -1,6 +1,9 @@
 /**
  * Issues and redeems one-time links that log a browser in. They are kept in memory, so only `kobe up`, which has one
  * replica, offers them.
+ *
+ * The browser gets a session token that ends with this process, and never the token that made the link. An open page
+ * keeps calling its port after Kobe has stopped, so any local user who then listens there receives what the page holds.
  */
 import { hash, randomBytes } from 'node:crypto'
 import type { Static } from '@sinclair/typebox'
@@ -20,10 +23,13 @@ const MAX_LINKS = 1_000
 export function createLoginLinks(clock: Pick<Clock, 'now'>): LoginLinks {
   // Links are keyed by the digest of their code, so that the time of a lookup reveals nothing about the codes.
   const open = new LRUCache<string, { readonly token: string; readonly until: number }>({ max: MAX_LINKS })
+  const sessions = new LRUCache<string, string>({ max: MAX_LINKS })
+  const tokenOf = (session: string) => sessions.get(hash('sha256', session))
   return {
+    tokenOf,
     issue(token) {
       const code = randomBytes(24).toString('base64url')
-      open.set(hash('sha256', code), { token, until: clock.now() + LIFE_MS })
+      open.set(hash('sha256', code), { token: tokenOf(token) ?? token, until: clock.now() + LIFE_MS })
       // The code is put in the URL's fragment, which a browser does not send, so that it appears in no server log.
       return `/#login=${code}`
     },
@@ -31,7 +37,10 @@ export function createLoginLinks(clock: Pick<Clock, 'now'>): LoginLinks {
       const key = hash('sha256', code)
       const link = open.get(key)
       open.delete(key)
-      return link !== undefined && clock.now() < link.until ? link.token : undefined
+      if (link === undefined || clock.now() >= link.until) return undefined
+      const session = randomBytes(32).toString('base64url')
+      sessions.set(hash('sha256', session), link.token)
+      return session
     },
   }
 }
@@ -39,7 +48,7 @@ export function createLoginLinks(clock: Pick<Clock, 'now'>): LoginLinks {
 const CREATE_SCHEMA = routeSchemas({ tags: ['status'] })('createLoginLink', {
   summary: 'Make a link that logs a browser in once',
   description:
-    'The browser that opens the link is logged in with the bearer token of this request. The link expires after 15 minutes.',
+    'The browser that opens the link gets the rights of the bearer token of this request. The link expires after 15 minutes.',
   response: { 201: object('A link.', { path: text('Append it to the endpoint.') }) },
   errors: ['login_links_unavailable', 'rate_limited'],
 })
@@ -50,10 +59,12 @@ const RedeemBody = object('The secret part of a link.', {
 const REDEEM_SCHEMA = {
   tags: ['status'],
   operationId: 'redeemLoginLink',
-  summary: 'Exchange a login link for its token',
+  summary: 'Exchange a login link for a session token',
   body: RedeemBody,
   response: {
-    200: object('A credential.', { token: text('The bearer token that made the link.') }),
+    200: object('A credential.', {
+      token: text('A bearer token with the rights of the one that made the link. It ends when Kobe stops.'),
+    }),
     ...errorResponses(
       'invalid_json',
       'invalid_request',

@@ -22,17 +22,23 @@ describe('the page', () => {
 })
 
 describe('a login link', () => {
-  it('hands over its token once, and expires', async () => {
+  it('gives a session once, and expires', async () => {
     let now = 0
     await using world = await createHttpWorld({ deps: { loginLinks: createLoginLinks({ now: () => now }) } })
     const create = async () => codeOf((await world.call('POST', '/v1/login/links')).body.path)
     const redeem = async (code: string) =>
       (await world.app.inject({ method: 'POST', url: '/v1/login/links/redeem', payload: { code } })).json()
     const [first, second] = [await create(), await create()]
-    expect(await redeem(first)).toEqual({ token: TOKEN })
+    const { token } = await redeem(first)
+    const asSession = { authorization: `Bearer ${token}` }
+    expect((await world.call('GET', '/v1/leases', undefined, asSession)).status).toBe(200)
+    // What the page holds is worth nothing to whoever receives it after this process has ended.
+    await using restarted = await createHttpWorld({ deps: { loginLinks: createLoginLinks({ now: () => now }) } })
+    expect((await restarted.call('GET', '/v1/leases')).status).toBe(200)
+    expect((await restarted.call('GET', '/v1/leases', undefined, asSession)).status).toBe(401)
     now = 15 * 60_000
     for (const code of [first, second, '']) expect((await redeem(code)).reason).toBe('login_link_invalid')
-    for (const secret of [TOKEN, first]) expect(JSON.stringify(world.logs)).not.toContain(secret)
+    for (const secret of [TOKEN, first, token]) expect(JSON.stringify(world.logs)).not.toContain(secret)
   })
 
   it('is not offered by an operator that may have other replicas', async () => {

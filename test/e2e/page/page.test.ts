@@ -285,10 +285,19 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
   })
 
   test('catches up after a restart of the operator, and resumes the rollout', async () => {
+    // The session of a login link ends with the process, and a token that was pasted does not.
+    await using linked = await openTab(browser, (await stage.kobe.cliOk('open')).trim())
+    await linked.see(/^Live$/)
+    const address = tab.page.url()
+    await tab.press('Log out')
+    await tab.logIn(stage.token)
+    await tab.page.goto(address)
+    await tab.see(/^Live$/)
     stage.running.child.kill('SIGKILL')
     await stage.running.exited
     await tab.see('What you see may be out of date')
     await stage.kobe.up(UP_FLAGS)
+    await linked.see('Kobe no longer accepts your token')
     await tab.see(/^Live$/)
     await tab.press('Unfreeze')
     await tab.answer({}, 'Unfreeze')
