@@ -41,7 +41,7 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
     "Restore Kobe's access to the cluster or the provider. See [the details](../guides/runbook-rollout-stopped.md#the-operation-does-not-end).",
   CommandFailed: 'Read its output, check the node, and [resume the run](node-maintain.md#resuming-and-aborting).',
   LateReboot:
-    'If your command reboots every node, resume with `--reboots`. Otherwise resume with `--settle-every-node` and a longer `--settle-time`. See [the details](node-maintain.md#when-a-node-is-back).',
+    'If your command reboots every node, resume with `--reboots`. Otherwise resume with a longer `--settle-time`, and with `--settle-every-node` if you had turned that off. See [the details](node-maintain.md#when-a-node-is-back).',
   StrayReboot:
     'Check whether your command reached the wrong machine, or whether something else reboots nodes. Then resume the run.',
   NoReplacement:

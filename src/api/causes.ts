@@ -136,7 +136,7 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
   NodeSuspect: 'find out what is wrong with the suspect node, and correct the change',
   NodeSilent: REPAIR_NODES,
   NodeUnreachable:
-    'bring the node back, or delete its Node, because no resume goes on while it is down; if the command reboots nodes late, add --reboots or --settle-every-node',
+    'bring the node back, or delete its Node, because no resume goes on while it is down; if the command reboots nodes late, add --reboots or raise --settle-time',
   NodeWriteRefused: 'let Kobe change that Node, or exempt it from the admission rule',
   PreflightFailed: REPAIR_NODES,
   BudgetSpent: REPAIR_NODES,

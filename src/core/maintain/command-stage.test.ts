@@ -58,10 +58,10 @@ test('an unknown outcome fails the node, which stays cordoned', () => {
   expect(stageOf(run, node(), {}, after(310)).command).toMatchObject({ stage: 'Failed', keepsCordon: true })
 })
 
-test('a later node gets the settle time only on request', () => {
-  const meaning = (settleEveryNode: boolean) =>
+test('a later node gets the settle time unless that is turned off', () => {
+  const meaning = (settleEveryNode?: boolean) =>
     meaningOfHeartbeat(runOf({ a: finished, b: ended }, { settleEveryNode }), node(), after(89))
-  expect([meaning(false), meaning(true)]).toEqual(['alive', undefined])
+  expect([meaning(false), meaning(true), meaning()]).toEqual(['alive', undefined, undefined])
 })
 
 test.each([

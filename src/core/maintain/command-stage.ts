@@ -52,14 +52,16 @@ export function describeOutcome({ outcome, startedAt, unknown }: CommandRecord):
 
 /**
  * Returns true if a node must wait for `--settle-time` after its command, in case it reboots unannounced. It is false
- * if the user has announced reboots. Otherwise the first node waits, and shows whether the command reboots. Later nodes
- * wait if a finished node has rebooted, or if `settleEveryNode` is set.
+ * if the user has announced reboots. With `--no-settle-every-node`, only the first node waits, and later ones do if a
+ * finished node has rebooted.
  */
 const mayRebootLate = memoize(({ commands, options }: RunRecord): boolean => {
   const finished = [...commands.values()].filter((one) => isFinished(one) && one.outcome !== 'Assumed')
   return (
     !options.reboots &&
-    (options.settleEveryNode || finished.length === 0 || finished.some((one) => one.finalBootId !== one.bootId))
+    (options.settleEveryNode !== false ||
+      finished.length === 0 ||
+      finished.some((one) => one.finalBootId !== one.bootId))
   )
 })
 

@@ -36,6 +36,7 @@ export interface RunOptions {
   readonly nodeTimeout: string
   readonly settleTime: string
   readonly reboots: boolean
+  /** Only false has an effect: every node waits for `settleTime` by default. */
   readonly settleEveryNode?: boolean
   readonly soak?: string
   readonly recoveryTimeout?: string

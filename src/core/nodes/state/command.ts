@@ -61,7 +61,7 @@ function unreachableNode(facts: ClusterFacts): Problem | undefined {
 }
 
 export function lateRebootOf(nodes: readonly string[]): Problem {
-  const message = `${named(nodes)} went down after being uncordoned; if the command reboots nodes, add --reboots, or --settle-every-node if it reboots only some`
+  const message = `${named(nodes)} went down after being uncordoned; if the command reboots nodes, add --reboots, or raise --settle-time if it reboots only some`
   return { reason: NodeReason.LateReboot, message }
 }
 

@@ -45,11 +45,15 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--no-reboots', description: "with --resume: turn off the run's --reboots" },
   {
     flags: '--settle-time <duration>',
-    description: `without --reboots: how long the first node stays cordoned in case it reboots late, or 0s (default: ${RUN_DEFAULTS.settleTime})`,
+    description: `without --reboots: how long each node stays cordoned in case it reboots late, or 0s (default: ${RUN_DEFAULTS.settleTime})`,
   },
   {
     flags: '--settle-every-node',
-    description: 'wait for --settle-time on every node, for a command that reboots only some nodes',
+    description: 'wait for --settle-time on every node, because a command may reboot only some (the default)',
+  },
+  {
+    flags: '--no-settle-every-node',
+    description: 'wait for --settle-time on the first node, and on later ones only after a node has rebooted',
   },
   {
     flags: '--only-if <command>',

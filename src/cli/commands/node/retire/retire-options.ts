@@ -8,7 +8,8 @@ import type { OptionDefinition } from '../../../define-command.ts'
 import { ASK_TIMEOUT, MAINTAIN_OPTIONS, RUN_DEFAULTS } from '../maintain/maintain-options.ts'
 
 const ONLY_FOR_MAINTAIN: ReadonlySet<string> = new Set([
-  ...['--reboots', '--no-reboots', '--settle-time', '--settle-every-node', '--retry-changed', '--scheduled'],
+  ...['--reboots', '--no-reboots', '--settle-time', '--settle-every-node', '--no-settle-every-node'],
+  ...['--retry-changed', '--scheduled'],
   ...['--only-if', '--group', '--if-condition', '--if-annotation', '--if-required', '--ignore-locks'],
 ])
 
