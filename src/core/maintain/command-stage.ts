@@ -13,7 +13,7 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CommandFacts, ListedMachine } from '../nodes/provider-facts.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { currentBootId, hasStrayReboot, isChosen } from './node-changes.ts'
+import { currentBootId, hasStrayReboot, idOf, isChosen, isNamesake } from './node-changes.ts'
 import { type CommandRecord, isFinished, isWrittenOff, type RunOptions, type RunRecord, withCommand } from './record.ts'
 
 /** ssh exits with this code when its connection breaks, as it does in a reboot. */
@@ -148,7 +148,7 @@ export function stageOf(
 ): Stage {
   const { name } = node.metadata
   const command = record.commands.get(name)
-  if (!isChosen(record, name) || (command && isWrittenOff(command)))
+  if (!isChosen(record, name) || isNamesake(record, node) || (command && isWrittenOff(command)))
     return { state: 'Running', command: { stage: 'NotChosen' } }
   if (command !== undefined && !command.retry)
     return stageWithoutNode(command, isDeleted) ?? stageAfterStart(record, command, node, now)
@@ -222,7 +222,7 @@ export function withFinishedNodes(record: RunRecord, nodes: readonly Node[]): Ru
     const { name, annotations } = node.metadata
     const command = record.commands.get(name)
     if (command?.alive && !isFinished(command) && annotations?.[Annotation.restartId] === record.id)
-      next = withCommand(next, name, { ...command, finalBootId: currentBootId(node) })
+      next = withCommand(next, name, { ...command, finalBootId: currentBootId(node), nodeId: idOf(node) })
   }
   return next
 }

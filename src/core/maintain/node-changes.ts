@@ -11,13 +11,28 @@ import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { suspicionOf } from '../nodes/state/suspect.ts'
 import { sameStatus } from '../status-equality.ts'
-import type { RunRecord, System } from './record.ts'
+import type { CommandRecord, RunRecord, System } from './record.ts'
 import { finishedCount, isFinished, unfinishedCommands, withCommand } from './record.ts'
 
 export const currentBootId = (node: Node): string => node.status?.nodeInfo?.bootID ?? ''
 
 export const nodesByName = (nodes: readonly Node[]): Map<string, Node> =>
   new Map(nodes.map((node) => [node.metadata.name, node]))
+
+export const idOf = ({ metadata }: Node): number => fnv1a32(metadata.uid)
+
+/**
+ * Whether this is the Node that got the command, and not a later one with the same name. During its turn in `kobe node
+ * maintain`, a node may register anew, so its UID counts only from the end of that turn.
+ */
+export const isSubjectOf = (command: CommandRecord, node: Node): boolean =>
+  (command.retirement?.id ?? (isFinished(command) ? command.nodeId : undefined) ?? idOf(node)) === idOf(node)
+
+/** Whether the node has joined under the name of one that `kobe node maintain` had finished. */
+export function isNamesake({ commands }: RunRecord, node: Node): boolean {
+  const command = commands.get(node.metadata.name)
+  return command?.nodeId !== undefined && !isSubjectOf(command, node)
+}
 
 const positions = memoize((names: readonly string[]) => new Map(names.map((name, index) => [name, index])))
 
@@ -56,9 +71,9 @@ const lastStart = memoize((commands: RunRecord['commands']): string =>
   [...commands.values()].reduce((last, { startedAt }) => (startedAt > last ? startedAt : last), ''),
 )
 
-export function hasRebootedSinceFinished({ commands }: RunRecord, node: Node): boolean {
-  const command = commands.get(node.metadata.name)
-  return isFinished(command) && command?.finalBootId !== currentBootId(node)
+export function hasRebootedSinceFinished(record: RunRecord, node: Node): boolean {
+  const command = record.commands.get(node.metadata.name)
+  return isFinished(command) && !isNamesake(record, node) && command?.finalBootId !== currentBootId(node)
 }
 
 /**
@@ -123,9 +138,9 @@ export interface NodeChanges {
 }
 
 export function nodeChanges(record: RunRecord, nodes: readonly Node[]): NodeChanges {
-  const present = nodesByName(nodes)
+  const present = nodesByName(nodes.filter((node) => !isNamesake(record, node)))
   const isNew = ({ metadata: { name, creationTimestamp } }: Node): boolean =>
-    !isChosen(record, name) && momentOf(creationTimestamp, 0) > momentOf(record.startedAt, 0)
+    !present.has(name) || (!isChosen(record, name) && momentOf(creationTimestamp, 0) > momentOf(record.startedAt, 0))
   return {
     systems: [...record.commands].flatMap(([name, { system = -1 }]) => {
       const node = present.get(name)

@@ -17,9 +17,9 @@ import { untaintNode } from '../nodes/neighbours/node-labels.ts'
 import { type Guard, type NodeWrite, releaseNode } from '../nodes/state/action.ts'
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
 import { suspectNode, suspicionOf } from '../nodes/state/suspect.ts'
+import { isSubjectOf } from './node-changes.ts'
 import { isFinished, type RunRecord } from './record.ts'
 import { giveBackRetired, isRetired, markAsRetired, type RetirementChange } from './retired-nodes.ts'
-import { isSubjectOf } from './retirement-stage.ts'
 
 export interface RunEnd {
   readonly record: RunRecord | undefined

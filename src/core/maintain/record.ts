@@ -93,6 +93,8 @@ export interface CommandRecord {
   readonly vanished?: 'Tolerated' | 'Stops' | 'Accepted'
   /** The boot ID with which the node was returned to service, or was retired. */
   readonly finalBootId?: string
+  /** A digest of the UID with which the node came back from its command, and later was returned to service. */
+  readonly nodeId?: number
   readonly retirement?: RetiredNode
 }
 

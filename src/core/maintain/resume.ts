@@ -10,7 +10,7 @@ import type { Suspicion } from '../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { NO_PROOF } from '../nodes/availability/proof/soak-record.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
-import { currentBootId, isSuspectOfRun, nodesByName } from './node-changes.ts'
+import { currentBootId, idOf, isSubjectOf, isSuspectOfRun, nodesByName } from './node-changes.ts'
 import {
   type CommandRecord,
   finishedCount,
@@ -33,8 +33,13 @@ const withoutVerdicts = ({
   alive: _alive,
   unknown: _unknown,
   vanished: _vanished,
+  nodeId: _nodeId,
   ...command
 }: CommandRecord): CommandRecord => command
+
+/** Accepts the reboots of a finished node up to now. */
+const withPresentBootId = (command: CommandRecord, node: Node | undefined): CommandRecord =>
+  node && isSubjectOf(command, node) ? { ...command, finalBootId: currentBootId(node) } : command
 
 function resumedCommand(
   stored: CommandRecord,
@@ -46,8 +51,8 @@ function resumedCommand(
   const { startedAt, bootId, system, retirement } = command
   const assumed = { startedAt, bootId, system, retirement, endedAt: formatTimestamp(now), outcome: 'Assumed' } as const
   if (asked.isAssumed) return withRetirementEnd(omitUndefined<CommandRecord>(assumed))
-  if (isFinished(stored)) return node === undefined ? stored : { ...stored, finalBootId: currentBootId(node) }
-  if (hasFailed(command) || asked.isRetried) return { ...command, retry: true }
+  if (isFinished(stored)) return withPresentBootId(stored, node)
+  if (hasFailed(command) || asked.isRetried || isNewMachine(stored, node)) return { ...command, retry: true }
   return node && isRebootOverdue(asked.options, command, node, now) ? { ...command, unknown: true } : command
 }
 
@@ -95,6 +100,10 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
 const needsAnotherTurn = (stored: CommandRecord, node: Node | undefined, { retirement }: RunOptions): boolean =>
   !isFinished(stored) ||
   (node !== undefined && (retirement?.hasCommand === true || (!node.spec?.unschedulable && hasReadyCondition(node))))
+
+/** Whether the node had come back from its command, and another one has since taken its name. */
+const isNewMachine = ({ alive, nodeId }: CommandRecord, node: Node | undefined): boolean =>
+  alive === true && node !== undefined && (nodeId ?? idOf(node)) !== idOf(node)
 
 const hasFailed = (command: CommandRecord): boolean => !mayStillRun(command) && !hasSucceeded(command)
 

@@ -10,7 +10,6 @@ import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
-import { fnv1a32 } from '../../base/fnv.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isStartingUp } from '../nodes/limits/joining.ts'
@@ -18,15 +17,9 @@ import type { NewNode } from '../nodes/state/in-service.ts'
 import { barrierId, barrierIdsOf, whyNotInService } from '../nodes/state/in-service.ts'
 import { CORDON_TAINT } from '../placement/taints.ts'
 import { type Circumstances, hasSucceeded, type Stage, stageOf } from './command-stage.ts'
-import { currentBootId, isChosen } from './node-changes.ts'
+import { currentBootId, idOf, isChosen } from './node-changes.ts'
 import { type CommandRecord, isFinished, type RetiredNode, type RunRecord, withCommand } from './record.ts'
 import { isRetired } from './retired-nodes.ts'
-
-const idOf = ({ metadata }: Node): number => fnv1a32(metadata.uid)
-
-/** Whether this is the Node for which the command was started, and not a replacement with the same name. */
-export const isSubjectOf = ({ retirement }: CommandRecord, node: Node): boolean =>
-  retirement === undefined || retirement.id === idOf(node)
 
 const arrivals = memoize((seen: readonly number[]) => new Map(seen.map((id, index) => [id, index])))
 

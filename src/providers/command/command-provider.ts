@@ -8,7 +8,13 @@ import { type CoordinationLease, LEASES, NODE_LEASE_NAMESPACE } from '../../api/
 import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode } from '../../api/node-facts.ts'
 import { hasHeartbeat, meaningOfHeartbeat, stageOf } from '../../core/maintain/command-stage.ts'
-import { nodesByName, withStartedCommand, withVanishedNodes } from '../../core/maintain/node-changes.ts'
+import {
+  idOf,
+  isSubjectOf,
+  nodesByName,
+  withStartedCommand,
+  withVanishedNodes,
+} from '../../core/maintain/node-changes.ts'
 import {
   type CommandOutcome,
   type CommandRecord,
@@ -21,7 +27,6 @@ import {
 } from '../../core/maintain/record.ts'
 import { nodesInProgress } from '../../core/maintain/resume.ts'
 import {
-  isSubjectOf,
   retiredStageOf,
   retirementStageOf,
   withReplacements,
@@ -228,7 +233,7 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
         if (node === undefined || meaning === undefined) return
         const lease = await getIfPresent(client, LEASES, { namespace: NODE_LEASE_NAMESPACE, name })
         const seen = recordLease(`${name} ${meaning}`, lease)
-        if (hasHeartbeat(command, node, seen)) set(name, { ...command, [meaning]: true })
+        if (hasHeartbeat(command, node, seen)) set(name, { ...command, [meaning]: true, nodeId: idOf(node) })
       }
       await Promise.all(unfinishedCommands(store.record).map(poll))
     },

@@ -6,7 +6,7 @@ import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { plural } from '../../../../base/plural.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
-import { doubtedNodes, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { doubtedNodes, isSubjectOf, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import {
   type CommandRecord,
   finishedCount,
@@ -15,7 +15,7 @@ import {
   unfinishedCommands,
 } from '../../../../core/maintain/record.ts'
 import { interruptedTest, resumedRecord } from '../../../../core/maintain/resume.ts'
-import { isSubjectOf, unreachableChosenNodes } from '../../../../core/maintain/retirement-stage.ts'
+import { unreachableChosenNodes } from '../../../../core/maintain/retirement-stage.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { sameStatus } from '../../../../core/status-equality.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'

@@ -6,7 +6,7 @@ import { zoneOf } from '../../../../api/node-facts.ts'
 import type { NodeSelector } from '../../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../../base/some-of.ts'
-import { isChosen, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { isChosen, isSubjectOf, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import type { RunOptions } from '../../../../core/maintain/record.ts'
 import { isFinished, oldPoolOf, type RunRecord } from '../../../../core/maintain/record.ts'
 import {
@@ -16,7 +16,6 @@ import {
   matchesSelector,
   nodesToRetire,
 } from '../../../../core/maintain/retired-nodes.ts'
-import { isSubjectOf } from '../../../../core/maintain/retirement-stage.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { usageError } from '../../../user-error.ts'
 import type { MaintainRequest } from './request.ts'
