@@ -59,9 +59,8 @@ test('an unknown outcome fails the node, which stays cordoned', () => {
 })
 
 test('a later node gets the settle time unless that is turned off', () => {
-  const meaning = (settleEveryNode?: boolean) =>
-    meaningOfHeartbeat(runOf({ a: finished, b: ended }, { settleEveryNode }), node(), after(89))
-  expect([meaning(false), meaning(true), meaning()]).toEqual(['alive', undefined, undefined])
+  const meaning = (options: object) => meaningOfHeartbeat(runOf({ a: finished, b: ended }, options), node(), after(89))
+  expect([meaning({ settleEveryNode: false }), meaning({})]).toEqual(['alive', undefined])
 })
 
 test.each([

@@ -140,6 +140,8 @@ export interface Circumstances {
   readonly isRetried?: boolean
 }
 
+const outdatedOf = memoize(({ outdated }: RunRecord): ReadonlySet<string> => new Set(outdated))
+
 export function stageOf(
   record: RunRecord,
   node: Node,
@@ -161,6 +163,7 @@ export function stageOf(
       isPostponed,
       keepsCordon: command?.retry,
       isRetried: isRetried || undefined,
+      goesLast: outdatedOf(record).has(name),
       hasStrayReboot: hasStrayReboot(record, node),
     }),
   }

@@ -2,6 +2,7 @@
  * Tracks how nodes change during a run: the versions that each ran before and after its command, and which nodes
  * rebooted, joined or vanished.
  */
+
 import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
@@ -61,6 +62,7 @@ export function withStartedCommand(
       startedAt,
       bootId: currentBootId(node),
       system: known < 0 ? systems.length : known,
+      ...(record.options.commandDigest !== undefined && { digest: record.options.commandDigest }),
     }),
     systems: known < 0 ? [...systems, systemOf(node)] : systems,
     boots: record.boots ?? record.nodes?.map((one) => bootOf(nodes.get(one))),

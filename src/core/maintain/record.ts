@@ -65,6 +65,8 @@ export interface RunOptions {
   readonly scheduled?: boolean
   /** With `--scheduled`, the file name of the program that runs for each node. Its arguments may be secret, and are not stored. */
   readonly program?: string
+  /** With `--scheduled`, a salted digest of the present command with its arguments. */
+  readonly commandDigest?: string
   readonly overrides?: Overrides
 }
 
@@ -78,6 +80,8 @@ export interface CommandRecord {
   readonly bootId: string
   /** The node's kernel, OS, runtime and kubelet versions when the command started, as an index into `RunRecord.systems`. */
   readonly system?: number
+  /** The run's `commandDigest` when the command started. */
+  readonly digest?: string
   readonly endedAt?: string
   readonly outcome?: CommandOutcome
   /** The command is to run again. */
@@ -126,6 +130,8 @@ export interface RunRecord {
    * taken at the first command after the run starts or resumes, and reveal nodes that reboot outside their turn.
    */
   readonly boots?: readonly number[] | undefined
+  /** The nodes that were finished with other arguments than the schedule has now. They get another turn, after all others. */
+  readonly outdated?: readonly string[]
   /** With `--replace`, a digest of the UID of each Node that has existed during the run, in the order of appearance. */
   readonly seen?: readonly number[]
   /** How many entries of `seen` were there when the run began. Later ones are possible replacements. */

@@ -36,6 +36,8 @@ export interface CommandFacts {
   readonly keepsCordon?: boolean
   /** The user has asked to run the command for this node again. */
   readonly isRetried?: boolean
+  /** The node was finished with other arguments, and gets its second turn after the nodes that have had none. */
+  readonly goesLast?: boolean
   /** The node was in progress when the run stopped. */
   readonly isResumed?: boolean
   /** The reason why the command must not run for this node, if there is one. */

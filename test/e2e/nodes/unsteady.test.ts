@@ -2,8 +2,12 @@
 
 import { beforeAll, describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
+import { CONFIG_MAPS, SERVICES } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
+import { hasReadyCondition } from '../../../src/api/node-facts.ts'
+import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { startUnsteadyProxy } from '../../support/fakes/unsteady-proxy.ts'
 import { kubeconfigText } from '../../support/fixtures/kubeconfig.ts'
 import { KUBECONFIGS, startWitness } from '../../support/harness/kubeconfig-table.ts'
@@ -123,6 +127,73 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     const other = (flags: string) => world.shell(`kobe node maintain --yes --settle-time 0s --soak 0s ${flags} -- true`)
     await expectEnd(other('--scheduled'), 11, 'whose finished nodes got patch.sh and not true', '--resume')
     await expectEnd(other('--scheduled --resume'), 0, '3 of 3 nodes done')
+  })
+
+  test('--scheduled gives finished nodes another turn, after the others, when its arguments have changed', async () => {
+    await using world = await startMaintainWorld(cli)
+    const tonight = (script: string) =>
+      world.shell(`kobe node maintain --yes --settle-time 0s --soak 0s --scheduled -- sh ${script} {node}`)
+    world.write('old.sh', '[ "$1" != worker-2 ]')
+    await expectEnd(tonight('old.sh'), 9, '1 of 3 nodes done')
+    expect(JSON.stringify((await world.client.get(CONFIG_MAPS, RUN_OBJECT)).data)).not.toContain('old.sh')
+    expect(await expectEnd(tonight('old.sh'), 9, '1 of 3 nodes done')).not.toContain('another turn')
+    await expectEnd(tonight('patch.sh'), 0, 'get another turn at the end: worker-1', '3 of 3 nodes done')
+    expect([world.ran(), await world.leftovers()]).toEqual([['worker-2', 'worker-3', 'worker-1'], []])
+  })
+
+  test('a machine that has joined under the name of a finished node does not count as done', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-2', 'exit 1')
+    await expectEnd(world.maintain('--scheduled --soak 0s'), 9, '1 of 3 nodes done')
+    const { name, labels = {} } = (await world.node('worker-1')).metadata
+    await world.client.delete(NODES, { name })
+    await world.client.create(NODES, {
+      metadata: { name, labels, annotations: { [NODE_ANNOTATIONS.kubelet]: 'simulated' } },
+    })
+    await world.sim.until('worker-1 is Ready', async () => hasReadyCondition(await world.node(name)))
+    world.script('worker-2', '')
+    const counts = '2 of 3 nodes done. Vanished: worker-1. Joined during the run, and not maintained: worker-1.'
+    expect(await expectEnd(world.maintain('--scheduled --soak 0s'), 0, counts)).not.toContain('--reboots')
+  })
+
+  test('a cordon that a colleague has set anew during the turn of a node stays', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'hold')
+    const patching = world.maintain('--node worker-1 --soak 0s')
+    await patching.runsFor('worker-1')
+    // Kobe is stopped, so that it does not renew its own cordon in between.
+    patching.child.kill('SIGSTOP')
+    for (const unschedulable of [null, true])
+      await world.client.patch(
+        NODES,
+        { name: 'worker-1' },
+        { type: 'merge', body: { spec: { unschedulable } } },
+        { fieldManager: 'kubectl' },
+      )
+    patching.child.kill('SIGCONT')
+    world.release('worker-1')
+    await expectEnd(patching, 0, 'worker-1 stays cordoned')
+    expect(await world.leftovers()).toEqual(['worker-1: cordon'])
+  })
+
+  test('a node whose command has failed stays out of the load balancers until it is back in service', async () => {
+    await using world = await startMaintainWorld(cli)
+    const spec = { type: 'LoadBalancer', selector: { app: 'web' }, ports: [{ port: 80 }] }
+    await world.client.create(SERVICES, { metadata: { name: 'web', namespace: 'default' }, spec })
+    const label = 'node.kubernetes.io/exclude-from-external-load-balancers'
+    const isExcluded = async () => label in ((await world.node('worker-1')).metadata.labels ?? {})
+    const patch = (node: string) => world.maintain(`--node ${node} --soak 0s --load-balancer-delay 1s`)
+    world.script('worker-1', 'exit 1')
+    await expectEnd(patch('worker-1'), 9, `${label}-`)
+    expect(await isExcluded()).toBe(true)
+    await expectEnd({ ended: world.abort() }, 0, `${label}-`)
+    await expectEnd(patch('worker-2'), 0)
+    expect(await isExcluded()).toBe(true)
+
+    await world.client.patch(NODES, { name: 'worker-1' }, { type: 'merge', body: { spec: { unschedulable: null } } })
+    expect((await world.shell('kobe node check').ended).output).toMatch(/worker-1.*load balancers/)
+    await expectEnd(patch('worker-3'), 0)
+    expect(await world.leftovers()).toEqual([])
   })
 
   test('the advice for a node that stays down after its command leads on', async () => {

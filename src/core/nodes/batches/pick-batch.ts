@@ -86,7 +86,7 @@ function rankOf(member: ClusterNode): number {
   if (isStopped(member)) return 0
   if (!isServing(member)) return 1
   if (member.node?.mark !== undefined || isRetried(member) || isResumed(member)) return 2
-  return member.node?.holdsOperator === true ? 4 : ORDINARY
+  return member.node?.holdsOperator || member.machine?.command?.goesLast ? 4 : ORDINARY
 }
 
 export interface BatchSelection {

@@ -15,6 +15,7 @@ import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
 import { describeRefusal, tryPlaceholder } from '../../../../controllers/node-operation/placeholders.ts'
 import type { Right } from '../../../../core/doctor/rights.ts'
+import { outdatedNodes } from '../../../../core/maintain/changed-command.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
 import { nodesByName } from '../../../../core/maintain/node-changes.ts'
 import { roomOf } from '../../../../core/maintain/record.ts'
@@ -272,6 +273,6 @@ async function claim(
   requireAccepted(completePlan({ plan, request, record: store.record, nodes: await listNodes(cluster.client) }))
   context.signal.throwIfAborted()
   await store.save()
-  await reopenNodes(cluster.client, request.retry)
+  await reopenNodes(cluster.client, [...request.retry, ...outdatedNodes(store.record)])
   return true
 }

@@ -1,10 +1,12 @@
 /** Builds the record of a new or resumed run, and refuses the run, before any node is changed, if it conflicts with the stored record. */
 
+import { scryptSync } from 'node:crypto'
 import { basename } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { plural } from '../../../../base/plural.ts'
+import { nodesWithOtherCommand, withChangedCommand } from '../../../../core/maintain/changed-command.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
 import { doubtedNodes, isSubjectOf, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import {
@@ -48,10 +50,27 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun 
 
 const programOf = ({ command }: MaintainRequest): string => basename(command[0] ?? '')
 
+/**
+ * Returns a digest by which a schedule notices that its arguments have changed. They may contain a secret, so the digest
+ * is salted with the run's ID, slow to compute, and too short to identify a long secret.
+ */
+const digestOf = ({ command }: MaintainRequest, id: string): string =>
+  scryptSync(JSON.stringify(command), id, 4, { N: 2 ** 16, maxmem: 2 ** 27 }).toString('hex')
+
 const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options']> => ({
   scheduled: true,
   program: programOf(request),
 })
+
+/**
+ * Returns the record with the digest of the request's command, if a schedule began the run. With `--scheduled`, nodes that
+ * got other arguments are then due again. Another program gets here only if the user has accepted it with `--resume`.
+ */
+function withCommandOf(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): RunRecord {
+  if (!record.options.scheduled || request.command.length === 0) return record
+  const next = { ...record, options: { ...record.options, commandDigest: digestOf(request, record.id) } }
+  return request.isScheduled && record.options.program === programOf(request) ? withChangedCommand(next, nodes) : next
+}
 
 /** Returns the program with which `--scheduled` began the run, if the request has a different one, as another schedule would. */
 const otherProgram = (request: MaintainRequest, { record }: StoredRun): string | undefined =>
@@ -105,7 +124,7 @@ function readable({ record }: StoredRun): RunRecord {
 export function newRecord(request: MaintainRequest, stored: StoredRun | undefined, nodes: readonly Node[]): RunRecord {
   const { verb, options, selection } = request
   refuseUnfinished(stored)
-  return omitUndefined({
+  const record = omitUndefined<RunRecord>({
     id: `${verb}-${randomHex(4)}`,
     startedAt: formatTimestamp(Date.now()),
     options: { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) },
@@ -113,6 +132,7 @@ export function newRecord(request: MaintainRequest, stored: StoredRun | undefine
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
     commands: new Map(),
   })
+  return withCommandOf(request, record, nodes)
 }
 
 /**
@@ -167,8 +187,11 @@ export function recordToResume(
       `${stray} has no unfinished command, and is not suspect`,
       `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry takes any node of the run`,
     )
-  const record = resumedRecord(before, nodes, withStoredRetirement(request, before), Date.now())
-  if (interruptedTest(record, nodes) === undefined) refuseBrokenNodes(request, record, nodes)
+  const resumed = resumedRecord(before, nodes, withStoredRetirement(request, before), Date.now())
+  const record = withCommandOf(request, resumed, nodes)
+  // A suspect node that passes its test would count as done, although it got other arguments.
+  const isOutdated = request.isScheduled && nodesWithOtherCommand(record).length > 0
+  if (isOutdated || interruptedTest(record, nodes) === undefined) refuseBrokenNodes(request, record, nodes)
   if (record.options.retirement) refuseGrownPool(record, nodes)
   refuseDeleted(record, nodes)
   refuseRunningCommands(request, record, stored.writer)

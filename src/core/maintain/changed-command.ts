@@ -1,0 +1,33 @@
+/** Decides which nodes of a scheduled run need another turn, because the arguments of its command have changed. */
+
+import type { Node } from '../../api/builtin/node.ts'
+import { hasSucceeded } from './command-stage.ts'
+import { isSuspectOfRun } from './node-changes.ts'
+import { type CommandRecord, isFinished, isWrittenOff, type RunRecord } from './record.ts'
+
+/** Returns the nodes whose command has succeeded with other arguments. A command without a digest counts as the same. */
+export const nodesWithOtherCommand = ({ commands, options }: RunRecord): string[] =>
+  [...commands].flatMap(([name, one]) =>
+    hasSucceeded(one) && !isWrittenOff(one) && (one.digest ?? options.commandDigest) !== options.commandDigest
+      ? name
+      : [],
+  )
+
+/** Returns the record in which those nodes are due again. A suspect node is left for a person to decide about. */
+export function withChangedCommand(record: RunRecord, nodes: readonly Node[]): RunRecord {
+  const suspects = new Set(nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name))
+  const present = new Set(nodes.map(({ metadata }) => metadata.name))
+  const due = new Set(nodesWithOtherCommand(record).filter((name) => present.has(name) && !suspects.has(name)))
+  if (due.size === 0) return record
+  const commands = new Map(
+    [...record.commands].flatMap(([name, one]): [string, CommandRecord][] => {
+      if (!due.has(name)) return [[name, one]]
+      return isFinished(one) ? [] : [[name, { ...one, retry: true }]]
+    }),
+  )
+  return { ...record, commands, outdated: [...new Set([...(record.outdated ?? []), ...due])] }
+}
+
+/** Returns the nodes that still wait for their second turn. */
+export const outdatedNodes = ({ outdated = [], commands }: RunRecord): string[] =>
+  outdated.filter((name) => !commands.has(name))
