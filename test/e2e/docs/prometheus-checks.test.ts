@@ -88,7 +88,8 @@ describe.runIf(needs('kubectl', 'prometheus'))('the shipped checks in a real Pro
 
   test.each([
     ['300ms service=healthy', 'passes: p99 over 2m is 99ms, and the limit is 300ms'],
-    ['300ms service=idle', 'passes: there were no requests in the last 2m'],
+    ['300ms service=idle', 'fails: there were no requests in the last 2m: if that is normal'],
+    ['300ms service=idle --allow-idle', 'passes: there were no requests in the last 2m'],
     ['300ms service=suffering job=test', 'fails: p99 over 2m is 950ms, and the limit is 300ms'],
     ['1.5s service=suffering --window 1m', 'passes: p99 over 1m is 950ms, and the limit is 1.5s'],
     ['2s service=stuck', "fails: p99 over 2m is above the histogram's highest bucket, and the limit is 2s"],
@@ -104,7 +105,8 @@ describe.runIf(needs('kubectl', 'prometheus'))('the shipped checks in a real Pro
 
   test.each([
     ['1% service=healthy', 'passes: the error rate over 2m is 0%, and the limit is 1%'],
-    ['1% service=idle', 'passes: there were no requests in the last 2m'],
+    ['1% service=idle', 'fails: there were no requests in the last 2m: if that is normal'],
+    ['1% service=idle --allow-idle', 'passes: there were no requests in the last 2m'],
     ['1% service=suffering', 'fails: the error rate over 2m is 5%, and the limit is 1%'],
     ['5.5% service=suffering', 'passes: the error rate over 2m is 5%, and the limit is 5.5%'],
     ['1% service=stuck', 'fails: the error rate over 2m is 100%'],
