@@ -8,11 +8,12 @@ export type RequestCounts = Map<string, number>
 
 const count = (counts: RequestCounts, what: string) => counts.set(what, (counts.get(what) ?? 0) + 1)
 
-/** A list counts once, however many pages it has. */
+/** A list counts once, however many pages it has. One that selects a name is not counted, because a server reads one object for it. */
 export const countRequests = (client: KubeClient, counts: RequestCounts): KubeClient => ({
   ...client,
   list(type, options) {
-    if (options?.continue === undefined) count(counts, `list ${type.plural}`)
+    if (options?.continue === undefined && !options?.fieldSelector?.startsWith('metadata.name='))
+      count(counts, `list ${type.plural}`)
     return client.list(type, options)
   },
   raw(method, path, body) {

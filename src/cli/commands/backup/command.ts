@@ -8,9 +8,8 @@ import { requireFree } from '../save/command.ts'
 export const backupCommand = defineCommand({
   offline: true,
   details: [
-    'Finds the state directory in this folder or in a parent folder, and writes its pools, leases, clusters and keys to a tar.gz',
-    'file. Kobe may keep running. The file appears only when it is complete, so a failed backup never replaces an earlier one.',
-    'Each copied database is checked. If a file is damaged, the command names it, replaces no existing file, and exits with 1.',
+    'Writes the pools, leases, clusters and keys of the state directory, here or in a parent folder, to a tar.gz file. Kobe',
+    'may keep running. A failed backup never replaces an earlier one. A damaged database is named, and the exit code is 1.',
     '',
     'It names the leases whose clusters the backup lacks, and the unfinished node operations that a restore would resume.',
     "The file holds Kobe's CA key and every credential, and gets mode 0600.",
