@@ -2028,6 +2028,11 @@ spec:
                                     description: Human-readable message.
                                     maxLength: 512
                                     type: string
+                                  obstacle:
+                                    description: "If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`."
+                                    minLength: 1
+                                    maxLength: 64
+                                    type: string
                                 required:
                                   - reason
                                   - message
@@ -2053,6 +2058,11 @@ spec:
                         message:
                           description: Human-readable message.
                           maxLength: 512
+                          type: string
+                        obstacle:
+                          description: "If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`."
+                          minLength: 1
+                          maxLength: 64
                           type: string
                         at:
                           description: When the failure happened.
@@ -2846,6 +2856,11 @@ spec:
                         message:
                           description: Human-readable message.
                           maxLength: 4096
+                          type: string
+                        obstacle:
+                          description: "If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`."
+                          minLength: 1
+                          maxLength: 64
                           type: string
                       required:
                         - phase

@@ -104,7 +104,9 @@ const RETIREMENT_REMEDIES: Readonly<Record<string, string | undefined>> = {
   DaemonSetsNotReady: undefined,
 }
 
-const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver, 'retire'>, string>>>> = {
+type Advice = string | Readonly<Record<Exclude<Driver, 'retire'>, string>>
+
+const REMEDIES: Readonly<Record<string, Advice>> = {
   Unmanaged: {
     operator: 'move it, or set spec.drain.force in the ManagedCluster to delete it',
     maintain: 'move it, or add --force to delete it',
@@ -114,8 +116,8 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
   Forbidden: 'grant create on pods/eviction',
   DoNotDisrupt: 'wait for its end, or remove the annotation',
   LongGracePeriod: {
-    operator: 'raise drain.timeout, or set drain.gracePeriodSeconds',
-    maintain: 'raise --drain-timeout',
+    operator: 'raise drain.timeout, and nodeTimeout if that is shorter, or set drain.gracePeriodSeconds',
+    maintain: 'raise --drain-timeout, and --node-timeout if that is shorter',
   },
   Frozen: 'wait until the freeze is no longer needed',
   DrainFailed: 'remove what keeps the pods on the node',
@@ -163,22 +165,55 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
   },
 }
 
-/**
- * The words with which a message says that a drain cannot end because its node is down. Such a failure keeps its
- * released reason code, so only the message tells it from a drain that a pod blocks.
- */
-export const HOLDS_THE_DRAIN = 'which holds the drain'
+/** What has made a drain fail: a cause for which pods remain, or that the node itself is down. */
+export type Obstacle = DrainCause['reason'] | 'NodeDown'
 
-/** Returns the remedy for a reason code and its message, or undefined if this file has none for that code and driver. */
-export function remedyFor(reason: string | undefined, driver: Driver = 'operator', message = ''): string | undefined {
-  if (reason === NodeReason.DrainFailed && message.includes(HOLDS_THE_DRAIN))
-    return 'bring back the node that is down, because its pods cannot leave it until then'
-  if (driver === 'retire')
-    return Object.hasOwn(RETIREMENT_REMEDIES, reason ?? '')
-      ? RETIREMENT_REMEDIES[reason ?? '']
-      : remedyFor(reason, 'maintain')
-  const remedy = REMEDIES[reason ?? '']
-  return typeof remedy === 'object' ? remedy[driver] : remedy
+const RAISE_THE_LIMITS: Advice = {
+  operator: 'raise drain.timeout, and nodeTimeout if that is shorter',
+  maintain: 'raise --drain-timeout, and --node-timeout if that is shorter',
+}
+const OPEN_THE_BUDGET = 'relax that budget, or make more of its pods Ready'
+const ASK_THE_WEBHOOK = "find out from the webhook's answer why it denies the eviction"
+const CHECK_THE_SERVER = 'check the API server, and the webhooks that it calls for an eviction'
+
+/** The remedies of a drain that has failed. A null entry has its remedy in `REMEDIES`. */
+const DRAIN_REMEDIES: Readonly<Record<Obstacle, Advice | null>> = {
+  NodeDown: 'bring back the node that is down, because its pods cannot leave it until then',
+  Unmanaged: null,
+  EmptyDir: null,
+  LongGracePeriod: null,
+  SeveralBudgets: 'leave only one budget that selects those pods',
+  Forbidden: 'let Kobe create pods/eviction',
+  DaemonSetUnknown: 'let Kobe read DaemonSets',
+  WebhookDenied: ASK_THE_WEBHOOK,
+  Denied: ASK_THE_WEBHOOK,
+  ZeroBudget: OPEN_THE_BUDGET,
+  ClosedBudget: OPEN_THE_BUDGET,
+  BudgetExhausted: OPEN_THE_BUDGET,
+  DoNotDisrupt: 'wait until those pods have ended, or remove their annotation do-not-disrupt',
+  LongJob: 'wait until those pods have finished',
+  ServerError: "repair what the API server's answer names, which is often a webhook that is down",
+  NoAnswer: CHECK_THE_SERVER,
+  Throttled: CHECK_THE_SERVER,
+  Conflict: 'find out what keeps changing those pods or their budget',
+  SuccessorNotReady: 'find out with `kubectl describe pod` why the new pod of that claim is not Ready',
+  VolumeAttached:
+    "find out with `kubectl get volumeattachments` and the storage driver's log why the volume does not detach",
+  AwaitsSuccessor: 'find out with `kubectl describe pod` why no other replica becomes Ready',
+  Terminating: 'find out with `kubectl describe pod` why those pods do not stop, such as for a finalizer',
+  ToleratesCordon: "remove those pods' toleration of the cordon",
+  NotTried: RAISE_THE_LIMITS,
+}
+
+/** Returns the remedy for a reason code, or for what has made a drain fail, or undefined if this file has none for that driver. */
+export function remedyFor(
+  reason: string | undefined,
+  driver: Driver = 'operator',
+  obstacle?: string,
+): string | undefined {
+  if (driver === 'retire' && Object.hasOwn(RETIREMENT_REMEDIES, reason ?? '')) return RETIREMENT_REMEDIES[reason ?? '']
+  const remedy = DRAIN_REMEDIES[obstacle as Obstacle] ?? REMEDIES[obstacle ?? ''] ?? REMEDIES[reason ?? '']
+  return typeof remedy === 'object' ? remedy[driver === 'operator' ? driver : 'maintain'] : remedy
 }
 
 export function describeDrainCause(

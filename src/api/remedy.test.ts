@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { HOLDS_THE_DRAIN, withoutCodes } from './causes.ts'
+import { withoutCodes } from './causes.ts'
 import { type RemedySubject, remedyOf, remedyText } from './remedy.ts'
 
 const failed = (more: Partial<RemedySubject>): RemedySubject => ({
@@ -39,9 +39,15 @@ test('a remedy says what to repair, and then what to run', () => {
   )
 })
 
-test.each(['Failed', 'Frozen'])('the remedy of a %s drain is about the node if that is down', (phase) => {
-  const message = `w1: w1 has been unreachable, ${HOLDS_THE_DRAIN} of default/db-0`
-  expect(remedyText(failed({ phase, message }))).toMatch(/^bring back the node that is down/)
+test.each([
+  ['NodeDown', /^bring back the node that is down/],
+  ['VolumeAttached', /why the volume does not detach/],
+  ['ServerError', /often a webhook that is down/],
+  ['Unmanaged', /^move it, or set spec.drain.force/],
+  ['FromALaterRelease', /^remove what keeps the pods on the node/],
+])('the remedy of a drain that has failed or frozen for %s fits that cause', (obstacle, remedy) => {
+  expect(remedyText(failed({ result: { obstacle } }))).toMatch(remedy)
+  expect(remedyText(failed({ phase: 'Frozen', hold: { obstacle } }))).toMatch(remedy)
 })
 
 test('the reason code goes only where it begins a sentence', () => {

@@ -7,7 +7,7 @@ import { asTyped } from '../base/shell-quoted.ts'
 import { remedyFor } from './causes.ts'
 import type { NodeOperationSpec } from './v1alpha1/node-operation.ts'
 import { NodeReason } from './v1alpha1/node-reasons.ts'
-import type { FormerSettings, OperationResult } from './v1alpha1/operation-result.ts'
+import type { FormerSettings, OperationHold, OperationResult } from './v1alpha1/operation-result.ts'
 
 /**
  * The facts about an operation that decide its remedy. The fields are named as in the HTTP API, so that a client can
@@ -21,10 +21,10 @@ export interface RemedySubject
   readonly cluster: string
   readonly phase: string
   readonly reason?: string | undefined
-  readonly message?: string | undefined
+  readonly hold?: Pick<OperationHold, 'obstacle'> | undefined
   readonly refused?: boolean | undefined
   readonly cancelRequested?: boolean | undefined
-  readonly result?: Pick<OperationResult, 'formerSettings'> | undefined
+  readonly result?: Pick<OperationResult, 'formerSettings' | 'obstacle'> | undefined
 }
 
 interface Remedy {
@@ -38,13 +38,15 @@ interface Remedy {
 
 /** Returns the remedy for a refused, frozen or failed operation, or undefined if nobody needs to act. */
 export function remedyOf(operation: RemedySubject): Remedy | undefined {
-  const { cluster, phase, reason, message, refused, cancelRequested } = operation
+  const { cluster, phase, reason, hold, result, refused, cancelRequested } = operation
   if (refused) return { advice: 'correct what the message names, and repeat the request' }
-  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFreeze(cluster, reason, message)
+  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFreeze(cluster, reason, hold?.obstacle)
   // A scale-down has made no change that could be corrected.
   const isSuspectTarget = operation.type === 'Scale' && reason === NodeReason.NodeSuspect
-  const advice = isSuspectTarget ? 'repair and uncordon the suspect node, or replace it' : adviceFor(reason, message)
-  const waysBack = operation.result?.formerSettings?.map((settings) => wayBack(cluster, settings))
+  const advice = isSuspectTarget
+    ? 'repair and uncordon the suspect node, or replace it'
+    : adviceFor(reason, result?.obstacle)
+  const waysBack = result?.formerSettings?.map((settings) => wayBack(cluster, settings))
   return phase === 'Failed' ? { advice, command: resumeCommand(operation), ...(waysBack && { waysBack }) } : undefined
 }
 
@@ -57,14 +59,14 @@ function wayBack(cluster: string, { group, offering, rootDiskSizeGB, affinityGro
 export const remedyOfFreeze = (
   cluster: string,
   reason: string | undefined,
-  message?: string,
+  obstacle?: string,
 ): Required<Omit<Remedy, 'waysBack'>> => ({
-  advice: adviceFor(reason, message),
+  advice: adviceFor(reason, obstacle),
   command: `kobe node unfreeze ${cluster}`,
 })
 
-const adviceFor = (reason: string | undefined, message: string | undefined): string =>
-  remedyFor(reason, 'operator', message) ?? 'fix the cause'
+const adviceFor = (reason: string | undefined, obstacle: string | undefined): string =>
+  remedyFor(reason, 'operator', obstacle) ?? 'fix the cause'
 
 const describeWaysBack = (commands: readonly string[]): string =>
   `return to the former settings with ${commands.map((command) => `\`${command}\``).join(' and ')}`

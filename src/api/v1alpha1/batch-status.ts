@@ -4,6 +4,7 @@ import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, name, object, optional, text, timestamp } from '../field.ts'
 import { BATCH_FIELDS, StartedFirstSchema } from './availability-status.ts'
 import { NodeSettingsSchema } from './node-group.ts'
+import { OBSTACLE } from './operation-result.ts'
 
 /** The maximum number of nodes in a batch. The limit keeps the status small. */
 export const MAX_BATCH = 250
@@ -17,6 +18,7 @@ export const MAX_STOPPED_DAEMONS = 64
 export const FAILURE = {
   reason: name('Stable reason code.', { maxLength: 64 }),
   message: text('Human-readable message.', { maxLength: 512 }),
+  obstacle: OBSTACLE,
 }
 
 const BatchNodeSchema = object('One node of the batch.', {

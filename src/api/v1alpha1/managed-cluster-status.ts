@@ -134,7 +134,7 @@ const LockSchema = object('The current operation, which locks the cluster agains
   outcome: optional(
     object('How the operation ends. Kobe records this before it cleans up and unlocks the cluster.', {
       phase: choice(OPERATION_OUTCOMES, "The operation's final phase."),
-      reason: name('Stable reason code.', { maxLength: 64 }),
+      ...FAILURE,
       message: text('Human-readable message.', { maxLength: 4096 }),
     }),
   ),

@@ -9,12 +9,22 @@ export const MAX_LISTED = 50
 const title = name('Its kind, namespace and name.', { maxLength: 400 })
 const nodeName = name('Name of the node.', { maxLength: 253 })
 
+export const OBSTACLE = optional(
+  name(
+    'If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.',
+    {
+      maxLength: 64,
+    },
+  ),
+)
+
 export const HoldSchema = object('Set while the operation takes no further node down.', {
   kind: choice(
     ['Waiting', 'WaitingForJobs', 'Paused', 'Frozen'],
     '`Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.',
   ),
   cause: text('What the operation waits for.', { maxLength: 4096 }),
+  obstacle: OBSTACLE,
   since: timestamp('When this kind of wait began.'),
 })
 
@@ -31,6 +41,7 @@ export type FormerSettings = Static<typeof FormerSettingsSchema>
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome in brief. `status.message` may add details.', { maxLength: 4096 }),
   cause: optional(text('Why the operation did not succeed.', { maxLength: 4096 })),
+  obstacle: OBSTACLE,
   headline: optional(
     text(
       'Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.',

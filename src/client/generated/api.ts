@@ -6439,6 +6439,10 @@ export interface Operations {
          */
         cause: string
         /**
+         * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+         */
+        obstacle?: string
+        /**
          * When this kind of wait began.
          */
         since: string
@@ -6612,6 +6616,10 @@ export interface Operations {
          * Why the operation did not succeed.
          */
         cause?: string
+        /**
+         * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+         */
+        obstacle?: string
         /**
          * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
          */
@@ -8180,6 +8188,10 @@ export interface Operations {
            */
           cause: string
           /**
+           * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+           */
+          obstacle?: string
+          /**
            * When this kind of wait began.
            */
           since: string
@@ -8353,6 +8365,10 @@ export interface Operations {
            * Why the operation did not succeed.
            */
           cause?: string
+          /**
+           * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+           */
+          obstacle?: string
           /**
            * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
            */
@@ -9026,6 +9042,10 @@ export interface Operations {
          */
         cause: string
         /**
+         * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+         */
+        obstacle?: string
+        /**
          * When this kind of wait began.
          */
         since: string
@@ -9199,6 +9219,10 @@ export interface Operations {
          * Why the operation did not succeed.
          */
         cause?: string
+        /**
+         * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+         */
+        obstacle?: string
         /**
          * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
          */
@@ -9672,6 +9696,10 @@ export interface Operations {
          */
         cause: string
         /**
+         * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+         */
+        obstacle?: string
+        /**
          * When this kind of wait began.
          */
         since: string
@@ -9845,6 +9873,10 @@ export interface Operations {
          * Why the operation did not succeed.
          */
         cause?: string
+        /**
+         * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+         */
+        obstacle?: string
         /**
          * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
          */
@@ -10316,6 +10348,10 @@ export interface Operations {
            */
           cause: string
           /**
+           * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+           */
+          obstacle?: string
+          /**
            * When this kind of wait began.
            */
           since: string
@@ -10489,6 +10525,10 @@ export interface Operations {
            * Why the operation did not succeed.
            */
           cause?: string
+          /**
+           * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+           */
+          obstacle?: string
           /**
            * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
            */
@@ -10988,6 +11028,10 @@ export interface Operations {
            */
           cause: string
           /**
+           * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+           */
+          obstacle?: string
+          /**
            * When this kind of wait began.
            */
           since: string
@@ -11161,6 +11205,10 @@ export interface Operations {
            * Why the operation did not succeed.
            */
           cause?: string
+          /**
+           * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+           */
+          obstacle?: string
           /**
            * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
            */
@@ -11770,6 +11818,10 @@ export interface Operations {
          */
         cause: string
         /**
+         * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+         */
+        obstacle?: string
+        /**
          * When this kind of wait began.
          */
         since: string
@@ -11943,6 +11995,10 @@ export interface Operations {
          * Why the operation did not succeed.
          */
         cause?: string
+        /**
+         * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+         */
+        obstacle?: string
         /**
          * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
          */
@@ -13578,6 +13634,10 @@ export interface Operations {
            */
           cause: string
           /**
+           * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+           */
+          obstacle?: string
+          /**
            * When this kind of wait began.
            */
           since: string
@@ -13751,6 +13811,10 @@ export interface Operations {
            * Why the operation did not succeed.
            */
           cause?: string
+          /**
+           * If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`.
+           */
+          obstacle?: string
           /**
            * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
            */

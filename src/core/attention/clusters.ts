@@ -107,7 +107,7 @@ function freezes({ cluster, name, operation }: Subject): Found[] {
       severity: 'warning',
       reason: failure.reason,
       cause: failure.message,
-      ...remedyOfFreeze(name, failure.reason, failure.message),
+      ...remedyOfFreeze(name, failure.reason, lock?.freeze?.obstacle),
     }
   })
   const inSpec = cluster.spec.policy.freeze

@@ -228,6 +228,7 @@ export interface Blocker {
 }
 
 export interface ExplainedCause extends Cause {
+  readonly reason: BlockCause
   readonly message: string
 }
 

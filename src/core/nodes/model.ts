@@ -116,6 +116,8 @@ export interface DrainFacts {
   readonly message: string
   readonly progress?: DrainPlan['progress']
   readonly requeueAfterMs?: number
+  /** When the drain times out, in epoch milliseconds. */
+  readonly deadline?: number
   /** The requests, such as evictions, that the drain would send in its next reconcile. */
   readonly actions?: readonly unknown[]
   readonly forced?: DrainPlan['forced']

@@ -79,7 +79,7 @@ test.each([
   inRetireWorld([WEB], async (world) => {
     const { message } = await world.retire({ replaces: true, command: scalingGroup(world, node) })
     expect(message).toContain(
-      `NoReplacement: blocked for 10m: worker-1 has no replacement yet: the new node new-1 ${why}`,
+      `NoReplacement: blocked for 10m (--node-timeout): worker-1 has no replacement yet: the new node new-1 ${why}`,
     )
     expect(retired(world)).toEqual(['worker-1'])
   }),

@@ -2036,6 +2036,11 @@ spec:
                                     description: Human-readable message.
                                     maxLength: 512
                                     type: string
+                                  obstacle:
+                                    description: "If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`."
+                                    minLength: 1
+                                    maxLength: 64
+                                    type: string
                                 required:
                                   - reason
                                   - message
@@ -2061,6 +2066,11 @@ spec:
                         message:
                           description: Human-readable message.
                           maxLength: 512
+                          type: string
+                        obstacle:
+                          description: "If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`."
+                          minLength: 1
+                          maxLength: 64
                           type: string
                         at:
                           description: When the failure happened.
@@ -2854,6 +2864,11 @@ spec:
                         message:
                           description: Human-readable message.
                           maxLength: 4096
+                          type: string
+                        obstacle:
+                          description: "If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`."
+                          minLength: 1
+                          maxLength: 64
                           type: string
                       required:
                         - phase

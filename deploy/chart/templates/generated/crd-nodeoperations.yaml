@@ -669,6 +669,11 @@ spec:
                       description: What the operation waits for.
                       maxLength: 4096
                       type: string
+                    obstacle:
+                      description: "If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`."
+                      minLength: 1
+                      maxLength: 64
+                      type: string
                     since:
                       description: When this kind of wait began.
                       format: date-time
@@ -902,6 +907,11 @@ spec:
                     cause:
                       description: Why the operation did not succeed.
                       maxLength: 4096
+                      type: string
+                    obstacle:
+                      description: "If a drain has failed: a stable code for its main cause, such as `BudgetExhausted`, `VolumeAttached` or `NodeDown`."
+                      minLength: 1
+                      maxLength: 64
                       type: string
                     headline:
                       description: Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.

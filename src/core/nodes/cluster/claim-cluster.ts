@@ -21,7 +21,7 @@ import { missingData, type Problem } from '../state/problem.ts'
 import { profileOf } from '../state/profile.ts'
 import { nodeDeadline, runFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, report, type Step } from '../state/step.ts'
-import { nodeTimeoutOf } from '../state/timeouts.ts'
+import { describeNodeTimeout } from '../state/timeouts.ts'
 import { storedRequest } from '../targets/rotate-request.ts'
 import { scaleRefusal, scaleTarget } from '../targets/scale-target.ts'
 import { refuseStored } from '../targets/store-settings.ts'
@@ -112,7 +112,7 @@ const refuse = (observed: NodesObserved, { reason, message }: Problem): Step =>
 function waitOrFail({ operation, cluster }: NodesObserved, why: string, now: number): Step {
   if (now < nodeDeadline({ spec: cluster.spec, now }, operation.metadata.creationTimestamp))
     return waitForData(why, now)
-  return over('Failed', NodeReason.NoData, `could not start within ${nodeTimeoutOf(cluster.spec)}: ${why}`)
+  return over('Failed', NodeReason.NoData, `could not start within ${describeNodeTimeout(cluster.spec)}: ${why}`)
 }
 
 /** Returns the reason why the settings or the selector cannot be validated yet, or undefined if they can. */

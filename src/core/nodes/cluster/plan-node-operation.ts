@@ -47,7 +47,7 @@ import { hasEnded } from '../state/operation.ts'
 import { end, fail } from '../state/outcome.ts'
 import { nodeDeadline, type RunFacts, runFacts } from '../state/run-facts.ts'
 import { note, report, type Step } from '../state/step.ts'
-import { nodeTimeoutOf } from '../state/timeouts.ts'
+import { describeNodeTimeout } from '../state/timeouts.ts'
 import type { Way } from '../state/way.ts'
 import { wayOf } from '../state/way.ts'
 import { planUpgrade } from '../upgrade/plan-upgrade.ts'
@@ -155,7 +155,7 @@ function whileStoring(facts: RunFacts): Step | undefined {
   const unchecked = settingsStored ? cannotCheckYet(observed) : undefined
   if (unchecked !== undefined) return now < until ? waitForData(unchecked, now) : giveUp('Failed', unchecked)
   if (settingsStored) return pinSettings(facts)
-  if (now >= until) return giveUp('Failed', `the settings were not stored within ${nodeTimeoutOf(facts.spec)}`)
+  if (now >= until) return giveUp('Failed', `the settings were not stored within ${describeNodeTimeout(facts.spec)}`)
   return { ...report(NodeReason.StoringSettings, 'waiting for the requester to store the settings'), wakeAt: [until] }
 }
 

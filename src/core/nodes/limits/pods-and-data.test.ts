@@ -217,7 +217,7 @@ describe('evicted pods', () => {
     expect(pass(observed, T0 + 1_800_000).lock?.outcome).toEqual({
       phase: 'Failed',
       reason: 'PodsPending',
-      message: 'blocked for 1800s: evicted pods have no node: default/app (no room)',
+      message: 'blocked for 1800s (spec.nodeTimeout): evicted pods have no node: default/app (no room)',
     })
   })
 

@@ -5,7 +5,6 @@
 
 import type { CoreCondition } from '../../../api/builtin/common.ts'
 import { isFinished } from '../../../api/builtin/pod.ts'
-import { HOLDS_THE_DRAIN } from '../../../api/causes.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { occupiesNode } from '../../drain/filters.ts'
@@ -83,5 +82,5 @@ export function describeIfDown(facts: RunFacts, member: ClusterNode): string | u
     ? 'bring it back'
     : `bring it back, or once its machine is off, ${WAYS_ON[facts.profile.driver]}`
   const pods = someOf(podsLeftOn(facts, member))
-  return `${member.name} ${describeState(member)}, ${HOLDS_THE_DRAIN}${pods && ` of ${pods}`}: ${way}`
+  return `${member.name} ${describeState(member)}, which holds the drain${pods && ` of ${pods}`}: ${way}`
 }

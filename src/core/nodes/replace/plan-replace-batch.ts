@@ -29,7 +29,7 @@ import { cancellation, isCancelled } from '../state/cancellation.ts'
 import { setCluster, setLock } from '../state/held-cluster.ts'
 import { afterTerminations, baseSize, isAlive, notInService, scalingGroupOf, settledLedger } from '../state/ledger.ts'
 import { end } from '../state/outcome.ts'
-import { missingData, named, type Problem } from '../state/problem.ts'
+import { missingData, named, type Problem, storedAs } from '../state/problem.ts'
 import { batchDeadline, differs, isProviderLost, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, type Step } from '../state/step.ts'
 import type { StepView } from '../state/step-view.ts'
@@ -166,8 +166,7 @@ function failureOf(
   hold: Problem | undefined,
 ): Problem | undefined {
   for (const { entry, change } of views) {
-    if (change?.failed)
-      return { reason: change.failed.reason as NodeReason, message: `${entry.name}: ${change.failed.message}` }
+    if (change?.failed) return storedAs(change.failed, `${entry.name}: ${change.failed.message}`)
   }
   if (supply.failure !== undefined || !isOverdue(facts)) return supply.failure
   const open = views.find(

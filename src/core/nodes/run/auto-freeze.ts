@@ -14,7 +14,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { NO_PROOF } from '../availability/proof/soak-record.ts'
 import { freezeName } from '../state/freeze.ts'
 import { setLock } from '../state/held-cluster.ts'
-import type { Problem } from '../state/problem.ts'
+import { type Problem, storedAs } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { holding, note, report, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
@@ -25,9 +25,9 @@ import { truncate } from '../state/step-view.ts'
  */
 const CLEANUP_MS = 30_000
 
-export const withFailure = ({ lock, now }: RunFacts, { reason, message }: Problem): OperationLock => ({
+export const withFailure = ({ lock, now }: RunFacts, problem: Problem): OperationLock => ({
   ...lock,
-  freeze: { reason, message: truncate(message), at: formatTimestamp(now) },
+  freeze: { ...storedAs(problem, truncate(problem.message)), at: formatTimestamp(now) },
 })
 
 /**
@@ -52,9 +52,9 @@ export function planAutoFreeze(
   if (!exists) return resume(facts)
   const showAt = momentOf(freeze.at, facts.now) + CLEANUP_MS
   if (cleanup !== undefined && facts.now < showAt) return { ...cleanup, ...freezing }
-  const step = holding('Frozen', { reason, message: freeze.message })
+  const step = holding('Frozen', storedAs(freeze, freeze.message))
   // The remedy is added only to the note, which becomes an Event and is read on its own. Clients add it to the status message themselves.
-  const remedy = describeRemedy(remedyOfFreeze(cluster.metadata.name, reason, freeze.message))
+  const remedy = describeRemedy(remedyOfFreeze(cluster.metadata.name, reason, freeze.obstacle))
   const notes = [note(reason, `${step.message}. To continue, ${remedy}`, 'Warning')]
   return { ...cleanup, ...step, notes, phase: OperationPhase.Frozen }
 }

@@ -15,6 +15,7 @@ import { isCancelled, isSuperseded } from '../state/cancellation.ts'
 import type { Problem } from '../state/problem.ts'
 import { batchDeadline, drainStart, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep, truncate } from '../state/step-view.ts'
+import { drainTimeoutSetting, nodeTimeoutSetting } from '../state/timeouts.ts'
 import { drainOverrides } from './drain-overrides.ts'
 import { afterDrainHooks } from './hook-steps.ts'
 import { keepForReturnedPods } from './returned-pods.ts'
@@ -58,6 +59,15 @@ const skip = (why: string): NextStep => ({ step: 'Skipped', change: { skipped: t
 /** Returns the drain's message without the node's name, which is put in front of every message about a node anyway. */
 const detailsOf = ({ progress, message }: DrainFacts): string => progress?.details ?? message
 
+function failedDrain(facts: RunFacts, member: ClusterNode, drain: DrainFacts): NextStep {
+  const down = describeIfDown(facts, member)
+  if (down !== undefined) return failStep(NodeReason.DrainFailed, down, 'NodeDown')
+  const { deadline = Number.POSITIVE_INFINITY, progress } = drain
+  const limit = deadline < batchDeadline(facts) ? drainTimeoutSetting(facts.spec) : nodeTimeoutSetting(facts.spec)
+  const message = `drain: ${detailsOf(drain)}${facts.now < deadline ? '' : `; the time of ${limit} is over`}`
+  return failStep(NodeReason.DrainFailed, message, progress?.cause?.reason)
+}
+
 const abandon = (drain: DrainFacts | undefined): NextStep =>
   drain?.outcome === 'Drained'
     ? skip('cancelled after its drain')
@@ -86,7 +96,7 @@ export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | unde
       return afterDrain(facts, member)
     case 'Failed':
       if (isCancelled(facts.observed)) return abandon(drain)
-      return failStep(NodeReason.DrainFailed, describeIfDown(facts, member) ?? `drain: ${detailsOf(drain)}`)
+      return failedDrain(facts, member, drain)
     case 'Skipped':
       return skip(`drain: ${detailsOf(drain)}`)
     default: {

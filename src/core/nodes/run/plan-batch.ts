@@ -28,7 +28,7 @@ import { unplannedOutage } from '../state/command.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import { fitStatus } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
-import { allOf } from '../state/problem.ts'
+import { allOf, storedAs } from '../state/problem.ts'
 import { batchDeadline, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { failStep, type StepView } from '../state/step-view.ts'
@@ -149,8 +149,8 @@ function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], k
   if (first !== undefined) {
     const message = byCause(failures).join('; ')
     const restored = failures.some(({ reason }) => reason === NodeReason.Restored)
-    const reason = restored ? NodeReason.Restored : first.reason
-    const outcome = { phase: 'Failed' as const, reason, message: fitStatus(message) }
+    const cause = restored ? { reason: NodeReason.Restored } : first
+    const outcome = { phase: 'Failed' as const, ...storedAs(cause, fitStatus(message)) }
     return write(facts, views, { ...lock, batch: remaining(batch, kept), outcome })
   }
   const finished = finishBatch(lock, lock.suspicion === undefined ? kept : [], facts.now)

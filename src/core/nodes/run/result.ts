@@ -55,6 +55,7 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
   omitUndefined<OperationResult>({
     summary: outcome.message,
     cause: outcome.phase === 'Succeeded' ? undefined : causeOf(facts, outcome),
+    obstacle: outcome.obstacle,
     headline: headline(facts, outcome),
     judgedBy: judgedBy(facts, outcome),
     suspects: bounded(suspects(facts), MAX_LISTED),

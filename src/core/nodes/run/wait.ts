@@ -13,7 +13,7 @@ import type { Problem, TimedProblem } from '../state/problem.ts'
 import { allOf } from '../state/problem.ts'
 import { momentOf, nodeDeadline, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, type Step } from '../state/step.ts'
-import { nodeTimeoutOf } from '../state/timeouts.ts'
+import { describeNodeTimeout } from '../state/timeouts.ts'
 import { isScaleUp } from '../targets/scale-target.ts'
 import { withFailure } from './auto-freeze.ts'
 
@@ -77,7 +77,7 @@ export function wait(facts: RunFacts, problems: readonly TimedProblem[]): Step {
   const oldest = Math.min(...others.map(({ since = 0 }) => since))
   const until = Math.max(nodeDeadline(facts, lock.holdSince), oldest + nodeTimeoutMs(facts))
   if (now < until) return { ...step, wakeAt: [now + POLL_MS, others.length > 0 ? until : undefined] }
-  return giveUp(facts, blockedFor(nodeTimeoutOf(facts.spec), problem))
+  return giveUp(facts, blockedFor(describeNodeTimeout(facts.spec), problem))
 }
 
 /** Sorts health checks that merely lack a result last, so that they do not hide the reason of a real problem. */

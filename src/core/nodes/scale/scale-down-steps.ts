@@ -10,6 +10,7 @@ import { drainStep } from '../run/drain-step.ts'
 import { beforeCordon } from '../run/hook-steps.ts'
 import { markAndCordon } from '../run/node-step.ts'
 import { fail } from '../state/outcome.ts'
+import { storedAs } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { POLL_MS, type Step } from '../state/step.ts'
 import { type NextStep, type StepView, withoutSkipping } from '../state/step-view.ts'
@@ -46,10 +47,7 @@ export function failBatch(facts: RunFacts, batch: Batch, views: readonly StepVie
   const details = byCause(causes.map(({ name, failed }) => ({ name, ...failed }))).join('; ')
   const step = fail(
     { ...facts, lock: { ...facts.lock, batch: { ...batch, nodes } } },
-    {
-      reason: (causes[0]?.failed.reason ?? bystander.reason) as NodeReason,
-      message: `${plural(facts.lock.done ?? 0, 'node')} removed; ${details}`,
-    },
+    storedAs(causes[0]?.failed ?? bystander, `${plural(facts.lock.done ?? 0, 'node')} removed; ${details}`),
   )
   return { ...step, notes: views.filter(hasFailed).flatMap(noteOf) }
 }

@@ -21,7 +21,7 @@ import { missingData, named, type Problem } from '../state/problem.ts'
 import { isServing, momentOf, nodeDeadline, type RunFacts } from '../state/run-facts.ts'
 import { POLL_MS, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
-import { nodeTimeoutOf } from '../state/timeouts.ts'
+import { describeNodeTimeout } from '../state/timeouts.ts'
 import { oldestKubelet } from '../state/version.ts'
 import { zonesForNew } from '../targets/placement.ts'
 import { isOverdue, storeScale } from '../targets/scale-progress.ts'
@@ -158,7 +158,7 @@ function whyAbort(facts: RunFacts, scale: ScaleTarget, pending: readonly Pending
   if (pending.every(({ hasFailed }) => hasFailed))
     return { reason: NodeReason.ProviderRefused, message: truncate(`could not add ${describe(pending)}`) }
   if (facts.now < nodeDeadline(facts, scale.creatingSince)) return undefined
-  const message = truncate(`not Ready within ${nodeTimeoutOf(facts.spec)}: ${describe(pending)}`)
+  const message = truncate(`not Ready within ${describeNodeTimeout(facts.spec)}: ${describe(pending)}`)
   return { reason: NodeReason.NodeTimeout, message }
 }
 

@@ -182,7 +182,10 @@ describe('scale-up', () => {
 
   test('at the deadline it terminates only machines that were never Ready', () => {
     const added = [aMember('w4', { node: { ready: false } }), aMember('w5', { node: null })]
-    const aborted = { reason: 'NodeTimeout', message: 'not Ready within 1800s: w5 (its Node has not registered)' }
+    const aborted = {
+      reason: 'NodeTimeout',
+      message: 'not Ready within 1800s (spec.nodeTimeout): w5 (its Node has not registered)',
+    }
     expect(pass(added, { joined: ['w4'] }, LATE)).toMatchObject(stores({ scale: { aborted } }))
     expect(pass(added, { joined: ['w4'], aborted }).actions).toMatchObject([{ kind: 'TerminateMachine', node: 'w5' }])
   })

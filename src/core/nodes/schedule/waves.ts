@@ -95,12 +95,12 @@ function unsettled(peer: ManagedCluster): Hold[] {
  * Returns the wait for an earlier cluster's bake time, which starts no earlier than the change of this cluster's own
  * target. Manifests are applied in any order, and the earlier cluster looks up to date until its own manifest arrives.
  */
-function bakeOf(cluster: ManagedCluster, peer: ManagedCluster, now: number): Required<Hold> {
+function bakeOf(cluster: ManagedCluster, peer: ManagedCluster, now: number): Hold & { readonly until: number } {
   const starts = [peer.status?.policy?.settledSince, cluster.status?.policy?.targetSince]
   return bakeFrom(cluster, peer, Math.max(...starts.map((since) => momentOf(since, now))))
 }
 
-function bakeFrom(cluster: ManagedCluster, peer: ManagedCluster, start: number): Required<Hold> {
+function bakeFrom(cluster: ManagedCluster, peer: ManagedCluster, start: number): Hold & { readonly until: number } {
   const bakeMs = bakeMsOf(cluster, peer)
   const until = start + bakeMs
   const message = `${describe(peer)} bakes for ${formatDuration(bakeMs)}, until ${formatTimestamp(until)}`

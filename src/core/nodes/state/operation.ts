@@ -42,7 +42,7 @@ export const remedySubjectOf = (operation: NodeOperation): RemedySubject => ({
   cluster: operation.spec.clusterRef.name,
   phase: operation.status?.phase ?? OperationPhase.Pending,
   reason: reasonOf(operation),
-  message: operation.status?.message,
+  hold: operation.status?.hold,
   refused: isRefused(operation),
   cancelRequested: operation.spec.cancel,
   result: operation.status?.result,

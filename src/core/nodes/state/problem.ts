@@ -1,13 +1,22 @@
 /** A reason why an operation cannot go on. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { ClusterFacts } from '../model.ts'
+
+type Failure = { readonly reason: string; readonly obstacle?: string | undefined }
 
 export interface Problem {
   readonly reason: NodeReason
   readonly message: string
+  /** The main cause of a drain that has failed. */
+  readonly obstacle?: string
 }
+
+/** Returns the problem in the form in which the status stores it, with another message. */
+export const storedAs = ({ reason, obstacle }: Failure, message: string): Problem =>
+  omitUndefined<Problem>({ reason: reason as NodeReason, message, obstacle })
 
 /**
  * A problem with its own start time, `since`, in epoch milliseconds. Its timeout counts from then, if that is later

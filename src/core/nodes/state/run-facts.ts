@@ -23,7 +23,7 @@ import type { Problem } from './problem.ts'
 import type { Profile } from './profile.ts'
 import { profileOf } from './profile.ts'
 import { isSuspect } from './suspect.ts'
-import { nodeTimeoutOf } from './timeouts.ts'
+import { describeNodeTimeout, nodeTimeoutOf } from './timeouts.ts'
 import { isBehind } from './version.ts'
 
 export interface RunFacts {
@@ -256,7 +256,7 @@ export const notDoneInTime = (
   reason: NodeReason = NodeReason.NodeTimeout,
 ): Problem => ({
   reason,
-  message: `not done within ${nodeTimeoutOf(spec)}: ${what}`,
+  message: `not done within ${describeNodeTimeout(spec)}: ${what}`,
 })
 
 /**

@@ -1,10 +1,12 @@
 /** The next step of one node of a batch. */
+import type { Obstacle } from '../../../api/causes.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterNode } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import type { NodeAction } from './action.ts'
+import { storedAs } from './problem.ts'
 
 export interface NextStep {
   readonly step: NodeStep
@@ -40,9 +42,9 @@ const MAX_MESSAGE = 500
 export const truncate = (message: string): string =>
   message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}...` : message
 
-export const failStep = (reason: NodeReason, message: string): NextStep => ({
+export const failStep = (reason: NodeReason, message: string, obstacle?: Obstacle): NextStep => ({
   step: 'Failed',
-  change: { failed: { reason, message: truncate(message) } },
+  change: { failed: storedAs({ reason, obstacle }, truncate(message)) },
 })
 
 /** Turns a step that would skip its node into one that fails it. Other steps are returned unchanged. */

@@ -47,9 +47,15 @@ const HOLD_TITLES: Readonly<Record<OperationHold['kind'], string>> = {
 export const describeHold = (kind: OperationHold['kind'], cause: string): string => `${HOLD_TITLES[kind]}: ${cause}`
 
 /** Returns a step that waits or pauses because of the problem. If `level` is given, the message is also reported as a note. */
-export function holding(kind: OperationHold['kind'], { reason, message: cause }: Problem, level?: Note['level']): Step {
+export function holding(kind: OperationHold['kind'], problem: Problem, level?: Note['level']): Step {
+  const { reason, message: cause, obstacle } = problem
   const message = describeHold(kind, cause)
-  return { reason, message, hold: { kind, cause }, ...(level && report(reason, message, level)) }
+  return {
+    reason,
+    message,
+    hold: omitUndefined({ kind, cause, obstacle }),
+    ...(level && report(reason, message, level)),
+  }
 }
 
 export const aboutNode = (name: string, uid?: string): Note['about'] => omitUndefined({ kind: 'Node', name, uid })

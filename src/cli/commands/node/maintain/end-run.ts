@@ -190,12 +190,12 @@ function repairOf(
 function remedyOfRun(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): string {
   const { request } = run
   const { result, notBack } = cleaned
-  const { reason, message } = ended ?? {}
+  const { reason, result: { obstacle } = {} } = ended ?? {}
   const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(run, cleaned)
   if (reason === NodeReason.OldPoolGrows) return remedyFor(reason, request.verb) ?? goOn()
   const next = result.resumable ? goOn() : 'start a new run, because no node was drained'
   const isStillDown = reason === NodeReason.NodeTimeout && notBack.length > 0
-  const repair = isStillDown ? `bring ${someOf(notBack)} back` : remedyFor(reason, request.verb, message)
+  const repair = isStillDown ? `bring ${someOf(notBack)} back` : remedyFor(reason, request.verb, obstacle)
   return [repair, next].filter(Boolean).join('; then ')
 }
 
