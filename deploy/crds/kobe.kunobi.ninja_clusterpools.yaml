@@ -308,7 +308,7 @@ spec:
                           description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
                           x-kubernetes-preserve-unknown-fields: true
                         namespacePerMember:
-                          description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Set it for providers that run pods in the namespace of the Cluster, such as k0smotron. Default: false."
+                          description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Set it for providers that run pods in the namespace of the Cluster, such as k0smotron. The kinds VCluster and K0smotronControlPlane require a value. Default: false."
                           type: boolean
                       x-kubernetes-validations:
                         - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))

@@ -39,7 +39,7 @@ export const CapiSchema = withRules(
     clusterNetwork: optional(anyObject('The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.')),
     namespacePerMember: optional(
       flag(
-        "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Set it for providers that run pods in the namespace of the Cluster, such as k0smotron. Default: false.",
+        "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Set it for providers that run pods in the namespace of the Cluster, such as k0smotron. The kinds VCluster and K0smotronControlPlane require a value. Default: false.",
       ),
     ),
   }),

@@ -16,7 +16,7 @@ import { findLoss, observe, readKubeconfig } from './observe.ts'
 import { nameTaken, provision } from './provision.ts'
 import { hasOwnNamespace, renderCluster, renderProviderObjects } from './render.ts'
 import { teardown } from './teardown.ts'
-import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
+import { ignoredSettings, unsupportedInPool, unsupportedSettings } from './unsupported.ts'
 
 const CAPABILITIES = {
   supportsVerifiedDestroy: false,
@@ -58,7 +58,7 @@ export function createCapiBackend(deps: HostDeps): Backend {
     fingerprint,
     defaultGates,
     capabilities: () => CAPABILITIES,
-    unsupported: unsupportedSettings,
+    unsupported: unsupportedInPool,
     ignoredSettings,
     async ensure(target) {
       try {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { CapiSettings } from '../../api/v1alpha1/backend-capi.ts'
 import { kubeconfigSecretName } from '../../api/v1alpha1/labels.ts'
 import { instanceOfKubeconfig, kubeconfigNameOf, renderCluster, renderProviderObjects } from './render.ts'
-import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
+import { ignoredSettings, unsupportedInPool, unsupportedSettings } from './unsupported.ts'
 
 const INFRASTRUCTURE = { infrastructureApiVersion: 'infrastructure.cluster.x-k8s.io/v1beta1', infrastructureKind: 'A' }
 const CONTROL_PLANE = { controlPlaneApiVersion: 'controlplane.cluster.x-k8s.io/v1beta2', controlPlaneKind: 'B' }
@@ -92,6 +92,14 @@ describe('settings', () => {
     const refused = (length: number) => unsupportedSettings({ ...input(INFRASTRUCTURE), name: 'a'.repeat(length) })
     expect(refused(58)).toEqual([])
     expect(refused(60)).toEqual([{ path: 'metadata.name', what: 'a name this long; it must be 2 shorter' }])
+  })
+
+  it("refuse new members whose pods would run beside Kobe's Secrets, unless the pool has chosen", () => {
+    const vcluster = { ...INFRASTRUCTURE, infrastructureKind: 'VCluster' }
+    expect(unsupportedInPool(input(vcluster))).toMatchObject([{ what: expect.stringContaining('namespacePerMember') }])
+    expect(unsupportedSettings(input(vcluster))).toEqual([])
+    for (const namespacePerMember of [true, false])
+      expect(unsupportedInPool(input({ ...vcluster, namespacePerMember }))).toEqual([])
   })
 
   it('name what has no effect', () => {

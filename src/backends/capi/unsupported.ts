@@ -23,6 +23,21 @@ export function unsupportedSettings({ name, backend }: Pick<MemberTarget, 'name'
   return excess > 0 ? [{ path: 'metadata.name', what: `a name this long; it must be ${excess} shorter` }] : groups
 }
 
+/** The kinds whose providers run a cluster's pods in the namespace of its Cluster. */
+const KINDS_WITH_PODS = ['VCluster', 'K0smotronControlPlane']
+
+/**
+ * Returns the settings for which a pool creates no member. Unlike `unsupportedSettings`, they include one that does not
+ * keep an existing member from being served and destroyed.
+ */
+export function unsupportedInPool(target: Pick<MemberTarget, 'name' | 'backend'>): UnsupportedSetting[] {
+  const { infrastructureKind, controlPlaneKind, namespacePerMember } = target.backend.capi ?? {}
+  const kind = KINDS_WITH_PODS.find((one) => one === infrastructureKind || one === controlPlaneKind)
+  if (kind === undefined || namespacePerMember !== undefined) return unsupportedSettings(target)
+  const what = `a ${kind} whose pods could read Kobe's Secrets; set namespacePerMember to true, or to false to accept that`
+  return [...unsupportedSettings(target), { path: 'spec.backend.capi', what }]
+}
+
 const isProviderApi = (apiVersion: string): boolean =>
   PROVIDER_GROUPS.includes(groupOf(apiVersion)) && /^[^/]+\/[a-z0-9]+$/.test(apiVersion)
 
