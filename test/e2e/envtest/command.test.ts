@@ -139,6 +139,13 @@ test('servers end with a package that is killed, while the command goes on', asy
   await kobe.exited
 })
 
+test('the next run removes the folder of a killed one', async () => {
+  await shell(`kobe envtest -- sh -c 'kill -KILL $PPID'`)
+  expect(readdirSync(temporary).filter((name) => name.startsWith('kobe'))).toHaveLength(1)
+  expect((await shell('kobe envtest -- true')).code).toBe(0)
+  expect(readdirSync(temporary).filter((name) => name.startsWith('kobe'))).toEqual([])
+})
+
 test('does not install over real binaries', async () => {
   const { code } = await shell('mkdir real && echo real > real/etcd && kobe envtest --install real')
   expect([code, readdirSync(join(project, 'real')), readFileSync(join(project, 'real/etcd'), 'utf8')]).toEqual([

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { errorMessage } from '../../../base/error-message.ts'
 import { plural } from '../../../base/plural.ts'
@@ -20,7 +19,7 @@ export const envtestCommand = defineCommand({
   details: [
     "Kobe's API server takes the place of the kube-apiserver and etcd that controller-runtime's envtest starts, also if a Makefile sets",
     'KUBEBUILDER_ASSETS. Each envtest.Environment gets its own server, which ends with the test. As in envtest, no controllers run',
-    'by default. No running Kobe is needed.',
+    'by default. No running Kobe is needed. If kobe gets SIGKILL, the tests keep running, and the next run removes its temporary folder.',
     '',
     'A server does not start with a flag that it cannot honour. kobe names the flag when the command has ended, and warns if no',
     'server was started at all. With --require-server, that is an error.',
@@ -97,7 +96,8 @@ async function runSuite(
   setup: Setup,
   needsServer: boolean,
 ): Promise<number> {
-  const folder = writingTo(tmpdir(), () => mkdtempSync(resolve(tmpdir(), 'kobe-envtest-')))
+  const { makeLocalFolder } = await import('../with-lease/local/local-folder.ts')
+  const folder = resolve(await makeLocalFolder(context.output))
   try {
     const variables = writingTo(folder, () => writeStandIns(folder, setup, processEnv()))
     // Go's test cache ignores the environment variables that TestMain reads, so a test that passed on Kobe would count

@@ -1,6 +1,6 @@
 /**
- * Manages the temporary folder of `kobe with-lease --local`. Its name contains the process ID, so that a later run can
- * remove the folder of a process that was killed with SIGKILL.
+ * Manages the temporary folder of `kobe with-lease --local` and `kobe envtest`. Its name contains the process ID, so that a
+ * later run can remove the folder of a process that was killed with SIGKILL.
  */
 
 import { hash } from 'node:crypto'
@@ -8,13 +8,17 @@ import { lstatSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { removeContainersOf } from '../../../../backends/embedded/containers/state-containers.ts'
+import { errorMessage } from '../../../../base/error-message.ts'
 import { isProcessGone } from '../../../../client/process-gone.ts'
 import { contentOf, writePrivate } from '../../../../client/save-file.ts'
 import { makeTemporaryFolder } from '../../../../client/temporary-kubeconfig.ts'
+import type { Output } from '../../../terminal/output.ts'
 
 const LEASE_FILE = 'lease.json'
 
-export async function makeLocalFolder(onError: (error: unknown) => void): Promise<string> {
+export async function makeLocalFolder(output: Output): Promise<string> {
+  const onError = (error: unknown): void =>
+    output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`)
   // The name includes a hash of the hostname and PID namespace, because containers may share a temporary folder, and a
   // process ID is meaningless in another namespace.
   const space = [hostname(), statSync('/proc/self/ns/pid', { throwIfNoEntry: false })?.ino].join()

@@ -76,9 +76,7 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
   const containers =
     choice.engine &&
     (await (await import('../../../local-kobe/containers.ts')).prepareContainers(context, choice, choice.engine))
-  const stateDir = await makeLocalFolder((error) =>
-    output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
-  )
+  const stateDir = await makeLocalFolder(output)
   const removeFiles = () => rmSync(stateDir, { recursive: true, force: true })
   // The folder is also removed on `exit`, because repeated signals end the process without running the `onStop` callbacks.
   process.once('exit', removeFiles)
