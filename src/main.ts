@@ -8,13 +8,18 @@ import { runCli } from './cli/program.ts'
 import { guardStandardStreams } from './cli/terminal/standard-streams.ts'
 import { processEnv } from './config.ts'
 
+const PARENT_POLL_MS = 200
+
 const streams = guardStandardStreams()
 const interrupt = new AbortController()
 const listeners = new Set<(signal: EndingSignal) => void>()
 const ignoresHangup = isUnderNohup()
 let signals = 0
+let hasGotSignal = false
+endWithNpx()
 for (const signal of ENDING_SIGNALS) {
   process.on(signal, () => {
+    hasGotSignal = true
     if (signal === 'SIGHUP' && ignoresHangup) return
     interrupt.abort(new Interrupt(signal))
     for (const listener of listeners) listener(signal)
@@ -68,4 +73,23 @@ function terminal(): Pick<CliIo, 'ask'> {
       }
     },
   }
+}
+
+/**
+ * Sends this process SIGTERM when its parent has ended, if it runs as `npx kobe`. npm forwards a signal only to the
+ * shell that it puts between itself and Kobe, so Kobe would otherwise run on, and keep its leases.
+ * `hasGotSignal` prevents that after a signal to the whole process group, such as a hangup, which has ended the shell too.
+ */
+function endWithNpx(): void {
+  const env = processEnv()
+  if (env['npm_lifecycle_event'] !== 'npx' || !/^['"]?kobe['"]?$/.test(env['npm_lifecycle_script'] ?? '')) return
+  // The variable is removed, because a Kobe that this one starts, as with `kobe up --detach`, must outlive its parent.
+  Reflect.deleteProperty(env, 'npm_lifecycle_script')
+  const parent = process.ppid
+  const timer = setInterval(() => {
+    if (process.ppid === parent) return
+    clearInterval(timer)
+    // A signal to the process group may not have been handled yet.
+    setTimeout(() => hasGotSignal || process.kill(process.pid, 'SIGTERM'), PARENT_POLL_MS).unref()
+  }, PARENT_POLL_MS).unref()
 }

@@ -27,6 +27,21 @@ describe('kobe up --detach', { timeout: 240_000 }, () => {
     expect(readFileSync(join(kobe.stateDir, 'up.log'), 'utf8')).toContain(String(port))
   })
 
+  test('SIGTERM to npx stops a Kobe in the foreground, and the end of npx does not stop a detached one', async () => {
+    const own = createTestKobe()
+    onTestFinished(() => own.dispose())
+    await shellOk(
+      own,
+      `mkdir -p node_modules/.bin; echo {} >package.json; ln -s '${ROOT}/bin/kobe.js' node_modules/.bin/kobe`,
+    )
+    const args = ['--no', '--offline', 'kobe', 'up', '--http-port', '0', '--https-port', '0']
+    const npx = start('npx', args, { cwd: own.dir, env: own.env })
+    await eventually('Kobe is ready', 60_000, async () => npx.output().includes('Ctrl-C stops everything'))
+    npx.child.kill('SIGTERM')
+    await eventually('Kobe has stopped', 30_000, async () => npx.output().includes('Everything is stopped'))
+    await shellOk(own, `npx ${args.join(' ')} --detach && kobe lease ci-small && kobe status`)
+  })
+
   test.each(['SIGTERM', 'SIGKILL'] as const)('a start that gets %s leaves no process', async (signal) => {
     const own = createTestKobe()
     onTestFinished(() => own.dispose())
