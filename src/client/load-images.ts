@@ -11,18 +11,10 @@ import { isRecord } from '../base/is-record.ts'
 import type { KobeApi } from './api.ts'
 import { collectNames } from './archive-names.ts'
 import { ignoreError, KobeError } from './errors.ts'
+import { type GuestNode, loaderOn } from './loader-pod.ts'
 import { execInPod, type PodCommand } from './pod-exec.ts'
 import { poll } from './poll.ts'
 import { type ApiRequest, type ApiTarget, exchange } from './transport.ts'
-
-export interface GuestNode {
-  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
-  readonly status?: {
-    readonly conditions?: readonly { readonly type: string; readonly status: string }[]
-    readonly images?: readonly { readonly names?: readonly string[] }[]
-    readonly nodeInfo?: { readonly kubeletVersion?: string; readonly architecture?: string }
-  }
-}
 
 interface LoaderPod {
   readonly metadata: { readonly name: string }
@@ -48,10 +40,7 @@ export interface Load {
 
 /** The loader pods run in kube-system, because Pod Security does not restrict that namespace in k3s. */
 const PODS = '/api/v1/namespaces/kube-system/pods'
-const DEFAULT_SANDBOX_IMAGE = 'rancher/mirrored-pause:3.6'
 const START_TIMEOUT_MS = 300_000
-/** How long a loader pod sleeps. If the CLI is killed before it can delete the pod, the pod ends after this time. */
-const POD_SECONDS = 6 * 3600
 const IMAGES = [
   '/node/bin/chroot',
   '/node',
@@ -130,33 +119,6 @@ const isPod = (path: string): boolean => path.startsWith(PODS)
 
 const startCtr = ({ cluster, signal }: Load, path: string, args: readonly string[]): Promise<PodCommand> =>
   execInPod(cluster, path, isPod(path) ? [...IMAGES, ...args] : args, signal)
-
-/**
- * Returns the pod that runs `ctr` on a node. Its programs come from the node's own file system, so any image will do.
- * It uses the sandbox (pause) image, which every node has.
- */
-function loaderOn({ metadata, status }: GuestNode): object {
-  const names = status?.images?.flatMap(({ names = [] }) => names) ?? []
-  const container = {
-    name: 'load',
-    image: names.find((name) => /pause:/.test(name)) ?? DEFAULT_SANDBOX_IMAGE,
-    imagePullPolicy: 'IfNotPresent',
-    command: ['/node/bin/sleep', String(POD_SECONDS)],
-    securityContext: { runAsUser: 0 },
-    volumeMounts: [{ name: 'node', mountPath: '/node' }],
-  }
-  const spec = {
-    nodeName: metadata.name,
-    tolerations: [{ operator: 'Exists' }],
-    hostNetwork: true,
-    automountServiceAccountToken: false,
-    restartPolicy: 'Never',
-    terminationGracePeriodSeconds: 1,
-    containers: [container],
-    volumes: [{ name: 'node', hostPath: { path: '/' } }],
-  }
-  return { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'kobe-load-' }, spec }
-}
 
 /** Runs `work` for all nodes in parallel, and adds the node's name to a `KobeError` that it throws. */
 function onEach<T, R>(
