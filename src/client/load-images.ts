@@ -6,6 +6,7 @@
 
 import { IMAGE_PORT } from '../api/exec-protocol.ts'
 import { MACHINE_LABEL, NODE_API } from '../api/node-api.ts'
+import { errorMessage } from '../base/error-message.ts'
 import { fullName } from '../base/image-name.ts'
 import { isRecord } from '../base/is-record.ts'
 import type { KobeApi } from './api.ts'
@@ -41,6 +42,7 @@ export interface Load {
 /** The loader pods run in kube-system, because Pod Security does not restrict that namespace in k3s. */
 const PODS = '/api/v1/namespaces/kube-system/pods'
 const START_TIMEOUT_MS = 300_000
+const UNDO_TIMEOUT_MS = 10_000
 const IMAGES = [
   '/node/bin/chroot',
   '/node',
@@ -89,7 +91,16 @@ export async function loadImages(load: Load): Promise<string[]> {
     await onEach(pods, async (pod) => isPod(pod) && (await untilRunning(running, pod)))
     const before = await onEach(pods, (pod) => imagesIn(running, pod))
     if (before.every((images) => hasImage(images, load.archive))) return []
-    const names = await importArchive(running, pods)
+    const found = new Set<string>()
+    const names = await importArchive(running, pods, found).catch(async (error: unknown) => {
+      failed.abort()
+      if (found.size === 0) throw error
+      const undone = await Promise.allSettled(
+        [...pods.values()].map((pod, at) => undoImport(load, pod, found, before[at])),
+      )
+      const stuck = undone.find((result) => result.status === 'rejected')
+      throw stuck ? notUndone(error, found, stuck.reason) : error
+    })
     const after = await onEach(pods, (pod) => completeNames(running, pod, names), remedyFor(nodes))
     const isChanged = (name: string): boolean => after.some((images, at) => images.get(name) !== before[at]?.get(name))
     return [...new Set(names.map(fullName))].filter(isChanged).sort()
@@ -206,6 +217,29 @@ async function completeNames(load: Load, pod: string, names: readonly string[]):
   return images
 }
 
+/**
+ * Gives each of `names` back to the image that had it `before`, because `ctr` names an image before it finds out that
+ * a layer is missing. A name is removed if it is new, or if its earlier image has no other name left.
+ */
+async function undoImport(load: Load, pod: string, names: Set<string>, before?: Map<string, string>): Promise<void> {
+  // The signal is replaced, so that the import is also undone after Ctrl-C.
+  const briefly = { ...load, signal: AbortSignal.timeout(UNDO_TIMEOUT_MS) }
+  const after = await imagesIn(briefly, pod)
+  for (const name of new Set([...names].flatMap((one) => [one, fullName(one)]))) {
+    const digest = before?.get(name)
+    if (!after.has(name) || after.get(name) === digest) continue
+    const [earlier] = [...after].find(([, other]) => other === digest) ?? []
+    await ctrImages(briefly, pod, ...(earlier ? ['tag', '--force', '--', earlier] : ['remove', '--']), name)
+  }
+}
+
+/** Adds to the error of an import that it could not be undone. */
+function notUndone(cause: unknown, names: Set<string>, reason: unknown): KobeError {
+  const { code = 'refused', why, fix = 'load a good archive' } = cause instanceof KobeError ? cause : {}
+  const left = `${[...names].join(', ')} may stay broken, because the import could not be undone: ${errorMessage(reason)}`
+  return new KobeError(code, errorMessage(cause), { why: [why, left].filter(Boolean).join('; '), fix, cause })
+}
+
 function platformOf(node: GuestNode | undefined): string | undefined {
   const architecture = node?.status?.nodeInfo?.architecture
   return architecture && `linux/${architecture}`
@@ -217,12 +251,12 @@ function remedyFor([node]: readonly GuestNode[]): string {
 }
 
 /**
- * Streams the archive to `ctr import` on every node, and returns the image names in it. Each chunk is written to all
- * nodes before the next is read, so the archive does not pile up in memory.
+ * Streams the archive to `ctr import` on every node, and returns the image names in it. It adds them to `names` as
+ * it finds them, so that a failure can be undone. Each chunk is written to all nodes before the next is read, so
+ * the archive does not pile up in memory.
  */
-async function importArchive(load: Load, pods: ReadonlyMap<string, string>): Promise<string[]> {
+async function importArchive(load: Load, pods: ReadonlyMap<string, string>, names: Set<string>): Promise<string[]> {
   const { nodes, archive, signal } = load
-  const names = new Set<string>()
   const imports = await onEach(pods, (pod, name) => {
     // Only the node's own platform is imported, because the index of a pulled image also lists platforms that the
     // archive lacks. By default, ctr would also look for 386 on amd64, and for arm on arm64.
