@@ -51,6 +51,9 @@ export const POD_ANNOTATIONS = {
   assumePresent: `${PREFIX}/assume-present`,
 } as const
 
+/** The start of the annotations of a Namespace in which the simulation records who may have created Secrets or ConfigMaps there. */
+export const WRITER_ANNOTATION_PREFIX = `${PREFIX}/writer-`
+
 export function annotationOf({ metadata }: KubeObject, name: string): string | undefined {
   return metadata.annotations?.[name]
 }

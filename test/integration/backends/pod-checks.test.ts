@@ -29,13 +29,15 @@ async function startCluster(strict: boolean, assumePresent: string[] = [], wrap 
   const { url, ca, token } = server.endpoint
   const client = createKubeClient({ kubeconfig: renderKubeconfig({ name: 'test', server: url, caCert: ca, token }) })
   const controllers = [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS]
-  const world = await startSimulatedWorld({
-    client: wrap(client),
-    nodes: 1,
-    timings: FAST,
-    controllers,
-    checks: { strict, assumePresent },
-  })
+  const startWorld = () =>
+    startSimulatedWorld({
+      client: wrap(client),
+      nodes: 1,
+      timings: FAST,
+      controllers,
+      checks: { strict, assumePresent },
+    })
+  let world = await startWorld()
   onTestFinished(async () => {
     await world.stop()
     client.close()
@@ -56,6 +58,10 @@ async function startCluster(strict: boolean, assumePresent: string[] = [], wrap 
     client,
     world,
     create,
+    async restart(): Promise<void> {
+      await world.stop()
+      world = await startWorld()
+    },
     /** Resolves when the pod has run, or is held. */
     async start(name: string, spec: object, metadata: object = {}): Promise<string> {
       await create(PODS, name, { spec }, metadata)
@@ -90,11 +96,12 @@ const writing = { serviceAccountName: 'writer', containers: [main] }
 const of = (release: string) => ({ labels: { 'app.kubernetes.io/instance': release } })
 
 describe('in strict mode', { timeout: 120_000 }, () => {
-  test("a hook's right counts for its own release, also after the hook and its role are gone", async () => {
-    const { client, create, start, passed } = await startCluster(true)
+  test("a hook's right counts for its own release, also after the hook and its role are gone and a restart", async () => {
+    const { client, create, restart, start, passed } = await startCluster(true)
     await start('hook', { ...writing, restartPolicy: 'Never' }, of('shop'))
     await client.delete(PODS, { namespace, name: 'hook' })
     await client.delete(ROLE_BINDINGS, { namespace, name: 'writer' })
+    await restart()
     await create(SECRETS, 'rendered', { data: { b: '' } })
     await create(SECRETS, 'empty')
     expect(await start('web', reading('tls'), of('shop'))).toBe('started')

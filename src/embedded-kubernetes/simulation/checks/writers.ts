@@ -9,17 +9,7 @@ import { annotationOf, HELM_HOOK } from '../annotations.ts'
 import { lineageOf } from './lineage.ts'
 import type { CheckOptions, Missing, SourceKind } from './obstacle.ts'
 import { declarationOf, describeObject, isDeclared, type Obstacle } from './obstacle.ts'
-
-interface Writer {
-  /** The workload's kind, namespace and name, such as `Job shop/make-certificate`. */
-  readonly workload: string
-  readonly namespace: string
-  readonly account: string
-  readonly releases: readonly string[]
-  readonly isHook: boolean
-  /** The kinds that the pod was allowed to create in its namespace when it started. This is set only for a pod that runs to completion. */
-  readonly created?: readonly SourceKind[]
-}
+import { pastWriters, storeWriter, type Writer } from './past-writers.ts'
 
 const KINDS: readonly SourceKind[] = ['Secret', 'ConfigMap']
 const MAX_REMEMBERED = 1000
@@ -32,7 +22,6 @@ export const ANSWER_TTL_MS = 1_000
 export class Writers {
   readonly #deps: ManagerDeps
   readonly #options: CheckOptions
-  readonly #ended = new LRUCache<string, Writer>({ max: MAX_REMEMBERED })
   readonly #answers = new LRUCache<string, Promise<unknown>>({ max: MAX_REMEMBERED, ttl: ANSWER_TTL_MS })
 
   constructor(deps: ManagerDeps, options: CheckOptions) {
@@ -52,7 +41,7 @@ export class Writers {
       KINDS.map((kind) => this.#may(writer, namespace, { kind, name: '', lacks: 'object' })),
     )
     const created = KINDS.filter((_kind, at) => rights[at])
-    if (created.length > 0) this.#ended.set(writer.workload, { ...writer, created })
+    if (created.length > 0) await storeWriter(this.#deps, { ...writer, created })
   }
 
   async judge(pod: Pod, missing: Missing): Promise<Pick<Obstacle, 'excuse' | 'declaration' | 'writer'>> {
@@ -88,7 +77,7 @@ export class Writers {
       .list()
       .filter(hasRun)
       .map((pod) => this.#writerOf(pod))
-    return [...new Map([...present, ...this.#ended.values()].map((writer) => [writer.workload, writer])).values()]
+    return [...new Map([...present, ...pastWriters(this.#deps)].map((writer) => [writer.workload, writer])).values()]
   }
 
   #writerOf(pod: Pod): Writer {
