@@ -1,5 +1,6 @@
 /** A custom kind whose versions have different fields. Outcomes and forms are those of a real kube-apiserver (1.34) whose webhook does not answer. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { startWebhookServer } from '../../support/fakes/admission-server.ts'
 import { startTestServer, type TestServer } from './harness.ts'
 
 let server: TestServer
@@ -152,6 +153,21 @@ describe('what needs no conversion goes on', () => {
     expect((await server.get(`${path('v1beta2')}/m`)).headers.warning).toContain('only apiVersion was changed')
     expect((await server.get(`${path('v1beta1')}/m`)).headers.warning).toBeUndefined()
   })
+})
+
+it('a webhook at a URL is never skipped, even between versions with the same fields', async () => {
+  const group = 'url.example'
+  // This API server may call no address, so the webhook cannot be reached.
+  await using hook = await startWebhookServer()
+  const clientConfig = { url: `${hook.url}/convert` }
+  const path = await serve({
+    group,
+    conversion: { ...WEBHOOK, webhook: { ...WEBHOOK.webhook, clientConfig } },
+    second: HOST,
+  })
+  const refused = { code: 500, message: expect.stringContaining(`without the webhook, use ${group}/v1beta1`) }
+  expect((await server.get(`${path('v1beta2')}/m`)).json).toMatchObject(refused)
+  expect((await server.post(path('v1beta2'), machine(group, 'v1beta2', 'n', SPEC))).json).toMatchObject(refused)
 })
 
 it('without a webhook only the name of the version changes, and each version drops what it does not have', async () => {

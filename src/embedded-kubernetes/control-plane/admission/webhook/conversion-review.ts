@@ -22,8 +22,9 @@ export interface Conversion {
 }
 
 /**
- * Returns converted copies of the objects. If the webhook cannot be reached and the versions have the same fields, only
- * `apiVersion` is changed and the client gets a warning, unless the option `unserved` is `fail`.
+ * Returns converted copies of the objects. If no pod runs behind the webhook's Service and the versions have the same
+ * fields, only `apiVersion` is changed and the client gets a warning, unless the option `unserved` is `fail`. Any other
+ * webhook is meant to answer, so skipping it would hide its outage behind unconverted values.
  * @throws ApiError 500 if the conversion fails. Its cause is a CallError.
  */
 export async function convertAll(core: WriteCore, conversion: Conversion): Promise<StoredObject[]> {
@@ -37,7 +38,7 @@ export async function convertAll(core: WriteCore, conversion: Conversion): Promi
     const differing = objects.find((object) =>
       [versionOf(object), version].some((one) => definition.webhookVersions?.has(one)),
     )
-    if (differing !== undefined || error.code === 'Failed' || clientOf(core).isStrict)
+    if (differing !== undefined || error.code !== 'Unserved' || clientOf(core).isStrict)
       throw failure(conversion, differing ?? objects[0], error)
     core.warn?.(
       `the conversion webhook for ${definition.plural}.${definition.group} was not called, so only apiVersion was changed: ${error.message}`,
