@@ -219,6 +219,41 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
 const FLOOD_MB = Number(process.env['KOBE_TEST_FLOOD_MB'] ?? 100)
 const RUN = 'kobe node maintain --yes --settle-time 0s'
 
+async function expectFloodSurvived(
+  world: MaintainWorld,
+  title: string,
+  command: string,
+  reader: string,
+): Promise<void> {
+  world.script(
+    'worker-1',
+    `yes 'Unpacking a package with a long name over its older version' | head -c ${FLOOD_MB}000000`,
+  )
+  world.script('worker-3', 'echo the last line; grep VmHWM /proc/$PPID/status >peak')
+  world.write('run', `ulimit -d 2000000; { ${command} -- ./patch.sh {node}; echo "exit $?" >&2; } | ${reader}`)
+  const output = await expectEnd(world.shell('sh run'), 0, 'exit 0')
+  expect(output).not.toContain('the lock cannot be renewed')
+  expect([world.ran(), await world.leftovers()]).toEqual([WORKERS, []])
+  const peakMb = Number(/\d+/.exec(world.read('peak'))?.[0]) / 1000
+  say(`${FLOOD_MB} MB into ${title}: Kobe needs ${Math.round(peakMb)} MB`)
+  expect(peakMb).toBeLessThan(400)
+}
+
+async function mountFullFolder({ dir }: MaintainWorld): Promise<AsyncDisposable & { path: string }> {
+  const path = join(dir, 'tmp')
+  await ok('sh', [
+    '-c',
+    'mkdir "$0"; mount -t tmpfs -o size=64k tmpfs "$0" && head -c 65536 /dev/zero >"$0/filler"',
+    path,
+  ])
+  return {
+    path,
+    async [Symbol.asyncDispose]() {
+      await ok('umount', ['-l', path])
+    },
+  }
+}
+
 describe.concurrent("Kobe's own trouble does not hurt the command", { timeout: 240_000 }, () => {
   test.runIf(process.platform === 'linux').each([
     ['a pipe', '', 'tail -c 20000'],
@@ -230,35 +265,29 @@ describe.concurrent("Kobe's own trouble does not hurt the command", { timeout: 2
     ],
   ])('a flood of output into %s', async (title, flags, reader) => {
     await using world = await startMaintainWorld(cli)
-    world.script(
-      'worker-1',
-      `yes 'Unpacking a package with a long name over its older version' | head -c ${FLOOD_MB}000000`,
+    await expectFloodSurvived(world, title, `${RUN} ${flags}`, reader)
+  })
+
+  test.runIf(needs('root'))('a flood of output while the temporary folder is full', async () => {
+    await using world = await startMaintainWorld(cli)
+    await using full = await mountFullFolder(world)
+    await expectFloodSurvived(
+      world,
+      'a pipe, with a full temporary folder',
+      `TMPDIR='${full.path}' ${RUN}`,
+      'tail -c 20000',
     )
-    world.script('worker-3', 'echo the last line; grep VmHWM /proc/$PPID/status >peak')
-    world.write('run', `ulimit -d 2000000; { ${RUN} ${flags} -- ./patch.sh {node}; echo "exit $?" >&2; } | ${reader}`)
-    const output = await expectEnd(world.shell('sh run'), 0, 'exit 0')
-    expect(output).not.toContain('the lock cannot be renewed')
-    expect([world.ran(), await world.leftovers()]).toEqual([WORKERS, []])
-    const peakMb = Number(/\d+/.exec(world.read('peak'))?.[0]) / 1000
-    say(`${FLOOD_MB} MB into ${title}: Kobe needs ${Math.round(peakMb)} MB`)
-    expect(peakMb).toBeLessThan(400)
   })
 
   test.runIf(needs('root'))('a full temporary folder, also for --only-if and the checks', async () => {
     await using world = await startMaintainWorld(cli)
-    const TMPDIR = join(world.dir, 'tmp')
-    await ok('sh', ['-c', 'mkdir "$0"; mount -t tmpfs -o size=64k tmpfs "$0"', TMPDIR])
-    try {
-      await ok('sh', ['-c', 'head -c 65536 /dev/zero >"$0/filler"', TMPDIR])
-      world.write('talk', '#!/bin/sh\nset -e; seq 100000; echo finished >/dev/stderr\n')
-      world.script('worker-1', './talk')
-      const run = world.maintain('--only-if ./talk --healthy-if ./talk --soak 1s', { TMPDIR })
-      await expectFinished(world, run)
-      expect(run.output()).toContain('worker-1 | 100000\n')
-      expect(run.output()).toContain('worker-1 | finished\n')
-    } finally {
-      await ok('umount', ['-l', TMPDIR])
-    }
+    await using full = await mountFullFolder(world)
+    world.write('talk', '#!/bin/sh\nset -e; seq 100000; echo finished >/dev/stderr\n')
+    world.script('worker-1', './talk')
+    const run = world.maintain('--only-if ./talk --healthy-if ./talk --soak 1s', { TMPDIR: full.path })
+    await expectFinished(world, run)
+    expect(run.output()).toContain('worker-1 | 100000\n')
+    expect(run.output()).toContain('worker-1 | finished\n')
   })
 
   test('a command prints on after Kobe is killed, and the time in which Kobe is suspended does not count', async () => {
