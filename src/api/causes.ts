@@ -106,6 +106,11 @@ const RETIREMENT_REMEDIES: Readonly<Record<string, string | undefined>> = {
 
 type Advice = string | Readonly<Record<Exclude<Driver, 'retire'>, string>>
 
+const RAISE_THE_LIMITS: Advice = {
+  operator: 'raise drain.timeout, and nodeTimeout if that is shorter, or set drain.gracePeriodSeconds',
+  maintain: 'raise --drain-timeout, and --node-timeout if that is shorter',
+}
+
 const REMEDIES: Readonly<Record<string, Advice>> = {
   Unmanaged: {
     operator: 'move it, or set spec.drain.force in the ManagedCluster to delete it',
@@ -115,10 +120,7 @@ const REMEDIES: Readonly<Record<string, Advice>> = {
   SeveralBudgets: 'leave only one',
   Forbidden: 'grant create on pods/eviction',
   DoNotDisrupt: 'wait for its end, or remove the annotation',
-  LongGracePeriod: {
-    operator: 'raise drain.timeout, and nodeTimeout if that is shorter, or set drain.gracePeriodSeconds',
-    maintain: 'raise --drain-timeout, and --node-timeout if that is shorter',
-  },
+  LongGracePeriod: RAISE_THE_LIMITS,
   Frozen: 'wait until the freeze is no longer needed',
   DrainFailed: 'remove what keeps the pods on the node',
   NoRoom: {
@@ -168,20 +170,16 @@ const REMEDIES: Readonly<Record<string, Advice>> = {
 /** What has made a drain fail: a cause for which pods remain, or that the node itself is down. */
 export type Obstacle = DrainCause['reason'] | 'NodeDown'
 
-const RAISE_THE_LIMITS: Advice = {
-  operator: 'raise drain.timeout, and nodeTimeout if that is shorter',
-  maintain: 'raise --drain-timeout, and --node-timeout if that is shorter',
-}
 const OPEN_THE_BUDGET = 'relax that budget, or make more of its pods Ready'
 const ASK_THE_WEBHOOK = "find out from the webhook's answer why it denies the eviction"
 const CHECK_THE_SERVER = 'check the API server, and the webhooks that it calls for an eviction'
 
-/** The remedies of a drain that has failed. A null entry has its remedy in `REMEDIES`. */
-const DRAIN_REMEDIES: Readonly<Record<Obstacle, Advice | null>> = {
+/** The remedies of a drain that has failed. */
+const DRAIN_REMEDIES: Readonly<Record<Obstacle, Advice>> = {
   NodeDown: 'bring back the node that is down, because its pods cannot leave it until then',
-  Unmanaged: null,
-  EmptyDir: null,
-  LongGracePeriod: null,
+  Unmanaged: 'move the pods that have no controller, or let Kobe delete them',
+  EmptyDir: 'move the pods that have such data, or let Kobe delete it',
+  LongGracePeriod: RAISE_THE_LIMITS,
   SeveralBudgets: 'leave only one budget that selects those pods',
   Forbidden: 'let Kobe create pods/eviction',
   DaemonSetUnknown: 'let Kobe read DaemonSets',
@@ -212,7 +210,7 @@ export function remedyFor(
   obstacle?: string,
 ): string | undefined {
   if (driver === 'retire' && Object.hasOwn(RETIREMENT_REMEDIES, reason ?? '')) return RETIREMENT_REMEDIES[reason ?? '']
-  const remedy = DRAIN_REMEDIES[obstacle as Obstacle] ?? REMEDIES[obstacle ?? ''] ?? REMEDIES[reason ?? '']
+  const remedy = DRAIN_REMEDIES[obstacle as Obstacle] ?? REMEDIES[reason ?? '']
   return typeof remedy === 'object' ? remedy[driver === 'operator' ? driver : 'maintain'] : remedy
 }
 

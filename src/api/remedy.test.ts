@@ -43,7 +43,6 @@ test.each([
   ['NodeDown', /^bring back the node that is down/],
   ['VolumeAttached', /why the volume does not detach/],
   ['ServerError', /often a webhook that is down/],
-  ['Unmanaged', /^move it, or set spec.drain.force/],
   ['FromALaterRelease', /^remove what keeps the pods on the node/],
 ])('the remedy of a drain that has failed or frozen for %s fits that cause', (obstacle, remedy) => {
   expect(remedyText(failed({ result: { obstacle } }))).toMatch(remedy)

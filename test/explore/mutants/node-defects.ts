@@ -242,8 +242,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a disk is asked to shrink',
     breaks: 'C21',
     file: `${NODES}/state/out-of-date.ts`,
-    find: 'return outOfDate(machine, wanted).length === 0 ? {} : settings',
-    replace: 'return outOfDate(machine, wanted).length === 0 ? {} : { ...settings, rootDiskSizeGB: 1 }',
+    find: 'const rootDiskSizeGB = largerDisk(machine, wanted)',
+    replace: 'const rootDiskSizeGB = 1',
     worlds: ['nodes-roll'],
   },
   {

@@ -166,14 +166,14 @@ describe.each([
 
   test.each(['maintain', 'rollout', 'rotate', 'retire'] as const)('%s blames the node, and no budget', async (way) => {
     const findings = await afterStop(hazard, way, async (stopped) => {
-      const { message, conditions } = stopped
+      const { message, conditions, hold, result } = stopped
       const { reason } = conditions.find(({ type }: Stored) => type === 'Ready')
       expect(message).toMatch(/worker-1 has been unreachable .*default\/db-0: bring it back, or /)
       expect(message).toContain(
         ['rollout', 'rotate'].includes(way) ? 'name it with --node' : 'delete its Node and resume',
       )
       expect(message).not.toContain('budget')
-      expect(remedyFor(reason, 'operator', message)).toContain('bring back the node that is down')
+      expect(remedyFor(reason, 'operator', (hold ?? result).obstacle)).toContain('bring back the node that is down')
       return stopped
     })
     expect(findings).toEqual([])

@@ -138,5 +138,6 @@ export function printExcluded({ output }: CommandContext, cordoned: readonly Cor
   if (names.length === 0) return
   const subject = names.length === 1 ? `${names[0]} also stays` : `${someOf(names)} also stay`
   output.say('', `${subject} out of the load balancers. If you uncordon a node by hand, remove its label too:`)
-  output.line(`  kubectl label node ${names.join(' ')} ${Label.excludeFromLoadBalancers}-`)
+  output.line(`  kubectl label node ${names.join(' ')} \\`)
+  output.line(`    ${Label.excludeFromLoadBalancers}-`)
 }
