@@ -112,7 +112,7 @@ describe('a bad pool', () => {
         expect([phase, result.suspects.length, world.commands]).toEqual(['Failed', 1, []])
         expect(message).toContain('ImagePullBackOff')
         expect(world.evictions.map(({ node }) => node)).toEqual(['worker-1', result.suspects[0]])
-        expect([world.cordoned(), world.excluded(), world.guarded()]).toEqual([result.suspects, [], result.suspects])
+        expect([world.cordoned(), world.excluded(), world.guarded()]).toEqual(Array(3).fill(result.suspects))
         expect([world.readyPods('web').length, world.readyPods('db').length]).toEqual([5, 3])
       },
       BAD_IMAGE,
