@@ -171,8 +171,7 @@ function controlPlaneOptions(
   const path = join(options.folder, memberFile.data)
   // A member that has been ready must find its database file. It may be in use, and starting with an empty store would
   // silently lose its data.
-  // The host syncs every write, because a lease that it forgot in a power cut would make a used cluster look free.
-  const sqlite = { type: 'sqlite', path, mustExist: record.everReady, durable: isHost(record) } as const
+  const sqlite = { type: 'sqlite', path, mustExist: record.everReady, durable: true } as const
   const loadsCopy = record.copyOf !== undefined && !record.everReady
   const nodes = memberNodes(record.simulatedNodes ?? 0, record.version, record.simulation)
   return omitUndefined({
