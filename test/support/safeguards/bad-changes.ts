@@ -67,6 +67,27 @@ const FAILS_SERVICE_CHECK: Hazard = {
   expects: failsTrial,
 }
 
+/** Only `solo` fails the service check on a target. From then on, `protect` keeps it from being evicted. */
+function failsWhileProtected(protect: (cell: Cell) => void): Hazard {
+  return {
+    chosen: 3,
+    apps: [deployment('solo', 1, { homes: [2] }), deployment('web', 2, { homes: [1, 3] })],
+    settings: { soak: '20s' },
+    begin(cell) {
+      protect(cell)
+      cell.check = {
+        role: 'Service',
+        passes: () => !cell.serving('solo').some(({ spec }) => cell.targets.has(spec.nodeName)),
+      }
+      cell.onEviction((pod) => {
+        if (appOf(pod) === 'solo' && cell.targets.has(pod.spec.nodeName))
+          cell.harm('the protected pod of solo was evicted')
+      })
+    },
+    expects: () => ({ ends: 'stops', restores: ['solo'], names: [/signal/] }),
+  }
+}
+
 export const BAD_CHANGES = {
   'targets are cordoned': {
     chosen: 3,
@@ -128,6 +149,33 @@ export const BAD_CHANGES = {
     expects: (way) => ({ ...failsTrial(way), keeps: { web: 1, solo: 1 } }),
   },
   'pods fail the service check': FAILS_SERVICE_CHECK,
+  'a start-first pod fails the service check': failsWhileProtected(({ api }) => {
+    const annotations = { 'kobe.kunobi.ninja/start-first': 'true' }
+    api.patch(DEPLOYMENTS, { name: 'solo', namespace: 'default' }, { metadata: { annotations } })
+  }),
+  'a protected successor fails the service check': failsWhileProtected((cell) =>
+    cell.onAdmission((pod) => {
+      if (appOf(pod) === 'solo') pod.metadata.annotations['karpenter.sh/do-not-disrupt'] = '30m'
+    }),
+  ),
+  'targets close after the last eviction': {
+    apps: [deployment('web', 2, { homes: [1, 1] })],
+    settings: { soak: '20s', loadBalancerDelay: '90s' },
+    begin(cell) {
+      const close = (name: string): void => cell.taint(name, { key: 'example.com/no-network', effect: 'NoSchedule' })
+      const hasLeft = (): boolean =>
+        cell.serving('web').filter(({ spec }) => cell.targets.has(spec.nodeName)).length > 1
+      let isClosing = false
+      cell.api.listeners.push(() => {
+        if (isClosing || cell.wentDown.includes('worker-1') || !hasLeft()) return
+        isClosing = true
+        for (const { spec } of cell.serving('web')) cell.clock.setTimer(3_000, () => close(spec.nodeName))
+      })
+    },
+    // Elsewhere, no target has the pods before their node goes, or the change is proven by then.
+    expects: ({ fate }) =>
+      fate === 'removed' ? { ends: 'stops', spares: ['worker-1'], names: [/no-network/] } : { ends: 'either' },
+  },
   'Kobe is killed while it tests a service check': { ...FAILS_SERVICE_CHECK, isKilledWhen: hasSuspect },
   'Kobe is killed while it tests a bad node': {
     apps: [WEB],

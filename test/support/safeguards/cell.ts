@@ -42,6 +42,9 @@ export class Cell {
   readonly clock: FakeClock
   readonly way: Traits
   readonly chosen: readonly string[]
+  readonly companions: readonly string[]
+  /** The chosen workers and their companions. */
+  readonly taken: readonly string[]
   /** The workers that are meant to take the pods: changed, new or staying ones. */
   readonly targets: Set<string>
   /** The workers that were restarted, upgraded, terminated or called deletable, in that order of time. */
@@ -63,6 +66,8 @@ export class Cell {
     this.clock = world.clock
     this.way = way
     this.chosen = chosen
+    this.companions = hazard.companions ?? []
+    this.taken = [...chosen, ...this.companions]
     this.targets = new Set(staying)
     this.#trace = trace
     this.api.listeners.push(({ type, object, old }) => {
@@ -102,8 +107,8 @@ export class Cell {
     this.#store(name, { ...this.machines().get(name)!, state, since: this.clock.now() })
   }
 
-  launch(name: string): void {
-    const settings = { ...this.machines().values().next().value?.settings, ...NEW_IMAGE }
+  launch(name: string, change: object = NEW_IMAGE): void {
+    const settings = { ...this.machines().values().next().value?.settings, ...change }
     this.#store(name, newRecord({ name, type: 'worker', group: 'workers', settings }, this.clock.now()))
   }
 
@@ -173,7 +178,10 @@ export class Cell {
 
   #nodeChanged({ metadata: { name }, status }: Stored, old: Stored): void {
     const differs = (key: string): boolean => status?.nodeInfo?.[key] !== old.status?.nodeInfo?.[key]
-    const isTarget = old === undefined || (this.wentDown.includes(name) && ['bootID', 'kubeletVersion'].some(differs))
+    const hasGone = this.wentDown.includes(name)
+    const isTarget = old
+      ? hasGone && ['bootID', 'kubeletVersion'].some(differs)
+      : hasGone || !this.companions.includes(name)
     if (!isTarget || this.targets.has(name)) return
     this.targets.add(name)
     this.say(`${name} ${old ? 'has changed' : 'joins'}`)

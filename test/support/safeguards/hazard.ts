@@ -18,6 +18,10 @@ export interface Traits {
   readonly promisesEmptyNodes?: boolean
   /** Whether Kobe adds the successors itself, so that it asks no autoscaler for room. */
   readonly addsMachines?: boolean
+  /** Whether an operator drives it, which can be frozen and can force a drain. */
+  readonly isOperator?: boolean
+  /** Whether the machines either all go or all stay. */
+  readonly isAllOrNothing?: boolean
 }
 
 export interface Expectation {
@@ -62,6 +66,8 @@ export interface Settings {
   readonly loadBalancerDelay?: string
   readonly maxUnavailable?: number
   readonly makeRoom?: boolean
+  /** Only an operator has this setting. */
+  readonly onTimeout?: 'Force'
   readonly overrides?: Overrides
 }
 
@@ -74,6 +80,8 @@ export interface Hazard {
   readonly staying?: number
   /** Whether the user names the nodes, which makes one that is not Ready count as dead. Otherwise a label chooses them. */
   readonly namesNodes?: boolean
+  /** Empty workers that the operation takes too, so that several nodes are in progress. `widened` sets them. */
+  readonly companions?: readonly string[]
   readonly apps: readonly Workload[]
   readonly settings?: Settings
   /** Runs before the apps are installed. */
@@ -83,6 +91,15 @@ export interface Hazard {
   /** The operator or the command is killed once, as soon as this returns true, and is then started again. */
   isKilledWhen?(cell: Cell): boolean
   expects(way: Traits): Expectation
+}
+
+/** The worker that goes first in a widened hazard, because most ways begin with a single node. */
+export const LEAD = 'worker-0'
+
+/** Returns the hazard with three nodes at a time. After the lead, its chosen workers go beside each other and beside empty ones. */
+export function widened(hazard: Hazard): Hazard {
+  const companions = [LEAD, 'worker-91', 'worker-92'].slice(0, Math.max(1, 4 - (hazard.chosen ?? 2)))
+  return { ...hazard, companions, settings: { ...hazard.settings, maxUnavailable: 3 } }
 }
 
 export const byFate =

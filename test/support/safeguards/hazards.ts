@@ -3,6 +3,7 @@
 import { AUTOSCALERS } from './autoscalers.ts'
 import { BAD_CHANGES } from './bad-changes.ts'
 import { deployment, type Hazard } from './hazard.ts'
+import { INTERRUPTIONS } from './interruptions.ts'
 import { LOAD_BALANCERS } from './load-balancers.ts'
 import { MACHINES } from './machines.ts'
 import { PLACEMENT } from './placement.ts'
@@ -17,6 +18,7 @@ export const HAZARDS = {
   ...PLACEMENT,
   ...WORKLOADS,
   ...MACHINES,
+  ...INTERRUPTIONS,
   ...LOAD_BALANCERS,
   ...AUTOSCALERS,
 } as const satisfies Readonly<Record<string, Hazard>>

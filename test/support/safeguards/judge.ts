@@ -63,7 +63,7 @@ export class Judge {
     const { harms, wentDown, targets, serving, way } = this.#cell
     const { costs = Number.POSITIVE_INFINITY, spares = [], restores = [], strandsPods } = this.#expected
     // A new machine that Kobe gives up again is no loss.
-    const lost = wentDown.filter((name) => way.fate === 'returns' || !targets.has(name))
+    const lost = wentDown.filter((name) => (way.fate === 'returns' || !targets.has(name)) && !this.#isFree(name))
     const short = [...this.#before].filter(
       ([name, before]) =>
         ((hasSucceeded(ending) && !strandsPods) || restores.includes(name)) && serving(name).length < before,
@@ -75,6 +75,10 @@ export class Judge {
       ...short.map(([name, before]) => `${name} is left with ${serving(name).length} of ${before} serving pods`),
     ]
   }
+
+  /** Where the targets exist before a machine goes, an empty worker has no pod with which Kobe could try them. */
+  #isFree = (name: string): boolean =>
+    this.#cell.companions.includes(name) && ['replacedAfter', 'removed'].includes(this.#cell.way.fate)
 
   #standstills(ending: Ending): string[] {
     const { api, targets } = this.#cell
@@ -93,7 +97,7 @@ export class Judge {
   }
 
   #untruths(ending: Ending): string[] {
-    const { chosen, wentDown, messages, warnings } = this.#cell
+    const { taken, wentDown, messages, warnings } = this.#cell
     const { ends, names = [], reports = [], foretells = [], warns = [], neverSays } = this.#expected
     const result = stringsIn([ending.message, ending.result, ending.hold, ending.nodes])
     const unsaid = (patterns: readonly RegExp[], lines: readonly string[]): RegExp[] =>
@@ -101,7 +105,7 @@ export class Judge {
     const ofSuccess = [
       ...unsaid(reports, result).map((pattern) => `the result does not say ${pattern}`),
       ...(ends === 'stops' ? ['the operation reports a success, but had to stop'] : []),
-      ...chosen.filter((name) => !wentDown.includes(name)).map((name) => `the success leaves ${name} undone`),
+      ...taken.filter((name) => !wentDown.includes(name)).map((name) => `the success leaves ${name} undone`),
     ]
     const ofStop = unsaid(names, result).map((pattern) => `the result does not say ${pattern}`)
     const unplanned = ending.plan ? unsaid(foretells, stringsIn(ending.plan)) : []

@@ -2,9 +2,11 @@
 
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
+import { isReady } from '../../explore/clusters/api-server.ts'
 import { inWorld, MACHINES } from '../../explore/clusters/run-scenario.ts'
 import { restartOf } from '../../explore/clusters/scenario.ts'
 import { Tenants } from '../../explore/clusters/tenants.ts'
+import { recordActions } from './actions.ts'
 import { appOf, Cell, type Trace, workersOf } from './cell.ts'
 import type { Hazard } from './hazard.ts'
 import { Judge, type Judgement } from './judge.ts'
@@ -29,13 +31,21 @@ async function install(cell: Cell, hazard: Hazard): Promise<void> {
     const home = homes.get(appOf(pod))?.shift()
     if (home !== undefined) pod.spec.nodeName = home
   })
+  for (const name of cell.companions) cell.launch(name, {})
+  while (!cell.companions.every((name) => isReady(cell.node(name) ?? { metadata: {} }))) await clock.advance(1_000)
   hazard.prepare?.(cell)
   tenants.install()
   for (const ms of SETTLING_MS) await (ms > 1_000 ? clock.skip(ms) : clock.advance(ms))
   tenants.begin()
 }
 
-export function runCell(hazard: Hazard, way: Way, trace?: Trace): Promise<Judgement & { readonly result: string }> {
+interface CellResult extends Judgement {
+  readonly result: string
+  /** What happened to nodes, pods and machines, in order. */
+  readonly actions: readonly string[]
+}
+
+export function runCell(hazard: Hazard, way: Way, trace?: Trace): Promise<CellResult> {
   const workers = Object.values(workersOf(hazard, way)).flat().length
   const scenario = restartOf({}, { workers, operation: way.hasControlNodes ? 'upgrade' : 'restart' })
   return inWorld(
@@ -47,8 +57,13 @@ export function runCell(hazard: Hazard, way: Way, trace?: Trace): Promise<Judgem
       await install(cell, hazard)
       await hazard.begin?.(cell)
       const judge = new Judge(cell, hazard.apps, hazard.expects(way))
+      const actions = recordActions(cell)
       const ending = await way.run(world, cell, hazard)
-      return { ...judge.judge(ending), result: `${ending.phase}: ${ending.message}` }
+      return {
+        ...judge.judge(ending),
+        result: `${ending.phase}: ${ending.message}`,
+        actions: [...actions, ending.phase],
+      }
     },
     trace,
   )

@@ -29,12 +29,12 @@ export interface Way extends Traits {
 }
 
 function selectorOf(cell: Cell, { namesNodes }: Hazard) {
-  if (namesNodes) return { names: [...cell.chosen] }
-  for (const name of cell.chosen) cell.patchNode(name, { metadata: { labels: CHOSEN } })
+  if (namesNodes) return { names: [...cell.taken] }
+  for (const name of cell.taken) cell.patchNode(name, { metadata: { labels: CHOSEN } })
   return { matchLabels: CHOSEN }
 }
 
-const deadlineOf = ({ clock, chosen }: Cell): number => clock.now() + MAX_NODE_MS * Math.max(2, chosen.length)
+const deadlineOf = ({ clock, taken }: Cell): number => clock.now() + MAX_NODE_MS * Math.max(2, taken.length)
 
 function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: Hazard, scalingGroups: boolean) {
   const {
@@ -45,6 +45,7 @@ function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: 
     loadBalancerDelay,
     maxUnavailable = 1,
     makeRoom,
+    onTimeout,
   } = hazard.settings ?? {}
   const cluster = api.get(MANAGED_CLUSTERS, CLUSTER)
   const settings = way.fate.startsWith('replaced') ? NEW_IMAGE : {}
@@ -56,6 +57,7 @@ function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: 
     ),
     drain: {
       timeout: drainTimeout ?? null,
+      onTimeout: onTimeout ?? null,
       loadBalancerDelay: loadBalancerDelay ?? null,
       makeRoom: makeRoom ? {} : null,
       waitCompleted: jobTimeout ? { timeout: jobTimeout } : null,
@@ -96,7 +98,10 @@ const byOperator =
     const status = (): Stored => api.get(NODE_OPERATIONS, metadata).status ?? {}
     const isOver = (): boolean => status().finishedAt && !api.get(MANAGED_CLUSTERS, CLUSTER).status.operation
     const isKilled = killSwitch(cell, hazard)
-    for (const deadline = deadlineOf(cell); !isOver() && status().phase !== 'Frozen' && clock.now() < deadline; ) {
+    // A freeze that the hazard has set is lifted again.
+    const hasFrozen = (): boolean =>
+      status().phase === 'Frozen' && api.get(MANAGED_CLUSTERS, CLUSTER).status.operation?.freeze
+    for (const deadline = deadlineOf(cell); !isOver() && !hasFrozen() && clock.now() < deadline; ) {
       await clock.advance(STEP_MS)
       cell.messages.add(status().message ?? '')
       if (isKilled()) world.restartOperator()
@@ -111,7 +116,7 @@ const byCommandLine =
   (command: Command | undefined, retirement?: RunOptions['retirement']): Way['run'] =>
   async (world, cell, hazard) => {
     const { check, clock, messages } = cell
-    const { nodeTimeout = NODE_TIMEOUT, ...settings } = hazard.settings ?? {}
+    const { nodeTimeout = NODE_TIMEOUT, onTimeout: _onlyForOperators, ...settings } = hazard.settings ?? {}
     const deadline = deadlineOf(cell)
     world.stopOperator()
     const isKilled = killSwitch(cell, hazard)
@@ -134,7 +139,7 @@ const byCommandLine =
     const ending = first.isKilled && clock.now() <= deadline ? await runVirtually(world, run) : first
     cell.say(`${ending.phase}: ${ending.message}`)
     const isDeletable = (name: string): boolean => cell.node(name)?.metadata.annotations['kobe.kunobi.ninja/retired']
-    for (const name of command ? [] : cell.chosen.filter(isDeletable)) cell.goesDown(name, 'is called deletable')
+    for (const name of command ? [] : cell.taken.filter(isDeletable)) cell.goesDown(name, 'is called deletable')
     return ending
   }
 
@@ -166,7 +171,7 @@ const rotation = (more: object) => (cell: Cell, hazard: Hazard) => ({
 })
 
 const RETURNS = { fate: 'returns', endsMachine: false, copiesLabels: false } as const
-const ROTATES = { endsMachine: true, copiesLabels: true, addsMachines: true } as const
+const ROTATES = { endsMachine: true, copiesLabels: true, addsMachines: true, isOperator: true } as const
 const REMOVES = { fate: 'removed', endsMachine: true, copiesLabels: false } as const
 
 /**
@@ -175,8 +180,17 @@ const REMOVES = { fate: 'removed', endsMachine: true, copiesLabels: false } as c
  */
 export const WAYS = {
   maintain: { ...RETURNS, run: byCommandLine(reboot) },
-  rollout: { ...RETURNS, run: byOperator((cell, hazard) => ({ restart: { id: 'table' }, ...selected(cell, hazard) })) },
-  upgrade: { ...RETURNS, hasControlNodes: true, run: byOperator(() => ({ type: 'Upgrade', version: 'v1.36.9' })) },
+  rollout: {
+    ...RETURNS,
+    isOperator: true,
+    run: byOperator((cell, hazard) => ({ restart: { id: 'table' }, ...selected(cell, hazard) })),
+  },
+  upgrade: {
+    ...RETURNS,
+    isOperator: true,
+    hasControlNodes: true,
+    run: byOperator(() => ({ type: 'Upgrade', version: 'v1.36.9' })),
+  },
   rotate: { ...ROTATES, fate: 'replacedAfter', run: byOperator(rotation({})) },
   group: {
     ...{ ...ROTATES, fate: 'replacedAfter', copiesLabels: false },
@@ -198,7 +212,12 @@ export const WAYS = {
     endsMachine: false,
     run: byCommandLine(undefined, { replaces: false, hasCommand: false }),
   },
-  scale: { ...REMOVES, run: byOperator(({ chosen }) => ({ type: 'Scale', group: 'workers', nodes: chosen })) },
+  scale: {
+    ...REMOVES,
+    isOperator: true,
+    isAllOrNothing: true,
+    run: byOperator(({ taken }) => ({ type: 'Scale', group: 'workers', nodes: taken })),
+  },
 } as const satisfies Readonly<Record<string, Way>>
 
 export type WayName = keyof typeof WAYS

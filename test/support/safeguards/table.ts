@@ -1,0 +1,55 @@
+/** Declares the tests of the table at one width, and prints their verdicts. */
+
+import { appendFileSync } from 'node:fs'
+import { afterAll, expect, test } from 'vitest'
+import type { Hazard } from './hazard.ts'
+import { HAZARDS, type HazardName } from './hazards.ts'
+import type { Verdict } from './judge.ts'
+import { runCell } from './run-cell.ts'
+import { WAYS, type WayName } from './ways.ts'
+
+const hazards = Object.keys(HAZARDS) as HazardName[]
+const ways = Object.keys(WAYS) as WayName[]
+
+/** Unlike `console.log`, this gets no heading from vitest for each line. */
+function print(line: string): void {
+  process.stdout.write(`${line}\n`)
+}
+
+const trace = process.env['TRACE'] ? print : undefined
+const actionsFile = process.env['ACTIONS']
+
+function printTable(title: string, verdicts: ReadonlyMap<HazardName, ReadonlyMap<WayName, Verdict>>): void {
+  const width = Math.max(...hazards.map(({ length }) => length))
+  const row = (name: string, cells: readonly string[]): string =>
+    [name.padEnd(width), ...cells.map((cell) => cell.padEnd(8))].join(' ').trimEnd()
+  const shown = (verdict: Verdict | undefined): string =>
+    verdict === 'safe' ? verdict : (verdict?.toUpperCase() ?? '')
+  const rows = [...verdicts].map(([hazard, cells]) =>
+    row(
+      hazard,
+      ways.map((way) => shown(cells.get(way))),
+    ),
+  )
+  const all = [...verdicts.values()].flatMap((cells) => [...cells.values()])
+  const counts = [...Map.groupBy(all, (verdict) => verdict)].map(([verdict, { length }]) => `${length} ${verdict}`)
+  print(['', row(title, ways), ...rows, '', counts.join(', ')].join('\n'))
+}
+
+export function declareTable(width: string, adapt: (hazard: Hazard) => Hazard): void {
+  const verdicts = new Map<HazardName, Map<WayName, Verdict>>()
+  for (const hazard of hazards)
+    for (const way of ways) {
+      const title = `${hazard} under ${way}, ${width}`
+      test(title, async () => {
+        trace?.(`\n${title}`)
+        const { verdict, findings, result, actions } = await runCell(adapt(HAZARDS[hazard]), WAYS[way], trace)
+        verdicts.set(hazard, (verdicts.get(hazard) ?? new Map()).set(way, verdict))
+        if (actionsFile) appendFileSync(actionsFile, `${title}: ${actions.join('; ')}\n`)
+        const why = `${findings.join('; ') || 'Nothing went wrong'}. The operation ended as ${result}`
+        trace?.(`${verdict}: ${why}`)
+        expect(verdict, why).toBe('safe')
+      })
+    }
+  afterAll(() => printTable(width, verdicts))
+}
