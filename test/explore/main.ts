@@ -9,7 +9,8 @@
  *   --fault KIND    after (default), before: dies at each write; lost: never gets the answer to it
  * `npm run explore -- clusters`: generated clusters with careless tenants, under the real operator on a virtual clock.
  *   --seeds N       how many (default: 300)
- *   --seed N        the first seed (default: 1)
+ *   --seed N        the first seed (default: 1); N,M runs that many from each
+ *   --no-shrink     print a scenario with a verdict as it is
  *   --way NAME      only the seeds of this way, such as rotation or scale-down
  *   --trace         print what happens, and do not shrink
  * Options of all but the last two:
@@ -21,6 +22,7 @@
  * Exit code 1 when anything is violated, a world is not complete, or a defect is not caught.
  */
 
+import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { runClusters } from './clusters/run-clusters.ts'
 import { WAYS } from './clusters/ways.ts'
@@ -32,7 +34,7 @@ import { runMutants } from './mutants/run-mutants.ts'
 import { exploreIn, inParallel } from './run-worlds.ts'
 import { updateGoldenLogs } from './sequences/golden.ts'
 
-const LANES = 2
+const LANES = availableParallelism()
 /** Loading and optimizing the planners takes longer than most worlds do. */
 const WORLDS_PER_WORKER = 10
 const MAX_STATES = 600_000
@@ -52,6 +54,7 @@ export async function main(args: readonly string[]): Promise<number> {
       seeds: { type: 'string', default: '300' },
       seed: { type: 'string', default: '1' },
       trace: { type: 'boolean', default: false },
+      'no-shrink': { type: 'boolean', default: false },
       way: { type: 'string' },
     },
   })
@@ -90,16 +93,16 @@ async function crash({ scenario, fault, json }: CrashValues): Promise<number> {
 }
 
 type ClustersValues = Record<'seed' | 'seeds', string> &
-  Record<'trace' | 'json', boolean> & { way?: string | undefined }
+  Record<'trace' | 'json' | 'no-shrink', boolean> & { way?: string | undefined }
 
 async function clusters(values: ClustersValues): Promise<number> {
-  const [first, seeds] = [Number(values.seed), Number(values.seeds)]
+  const [first, seeds] = [values.seed.split(',').map(Number), Number(values.seeds)]
   if (values.way !== undefined && !Object.hasOwn(WAYS, values.way)) {
     console.error(`there is no way called ${values.way}: say ${Object.keys(WAYS).join(', ')}`)
     return 2
   }
-  if (Number.isInteger(first) && Number.isInteger(seeds) && seeds > 0)
-    return await runClusters({ ...values, first, seeds })
+  if (first.every(Number.isInteger) && Number.isInteger(seeds) && seeds > 0)
+    return await runClusters({ ...values, first, seeds, shrinks: !values.trace && !values['no-shrink'] })
   console.error('--seed and --seeds take whole numbers, and at least one seed must run')
   return 2
 }

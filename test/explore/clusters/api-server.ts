@@ -52,6 +52,8 @@ export class FakeApiServer extends MemoryApiServer {
   /** May change a new pod, or refuse it by throwing. */
   admit: (pod: Stored) => void = () => undefined
   readonly leases: NodeLeases
+  /** Holds the UIDs of the pods that the operator has deleted, and not evicted. */
+  readonly forced = new Set<string>()
 
   constructor(clock: Clock) {
     super(clock)
@@ -66,6 +68,23 @@ export class FakeApiServer extends MemoryApiServer {
     const client = super.client(before)
     const withRenewals = (object: Stored): Stored => (isNodeLease(object) ? this.leases.current(object) : object)
     return { ...client, get: (type, ref) => client.get(type, ref).then(withRenewals) }
+  }
+
+  /** Returns the client of an operator. Its deletion of a running pod is reported like an eviction, and is noted in `forced`. */
+  reportingDeletions(client: KubeClient): KubeClient {
+    const report = (ref: ObjectRef): void => {
+      const pod = this.all(PODS).find(({ metadata }) => metadata.name === ref.name && !metadata.deletionTimestamp)
+      if (pod?.metadata.labels?.app === undefined) return
+      this.forced.add(pod.metadata.uid)
+      for (const listener of this.listeners) listener({ type: 'EVICTED', resource: resourceOf(PODS), object: pod })
+    }
+    return {
+      ...client,
+      delete(type, ref, options) {
+        if (type.plural === PODS.plural) report(ref)
+        return client.delete(type, ref, options)
+      },
+    }
   }
 
   protected override prepare(type: ResourceType, object: Stored): void {

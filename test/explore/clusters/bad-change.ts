@@ -3,13 +3,11 @@
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { isPoweredOff, isReady, podsOfApp, type Stored } from './api-server.ts'
-import { isDaemon } from './course.ts'
+import { isDaemon, SUSPECTED_BY } from './course.ts'
 import { type FaultContext, names, nodeTimeoutMs, type Result } from './node-faults.ts'
 import { type App, appsOf, FAILURES, type Ingredient, isSteady } from './scenario.ts'
 import { REPAIRED, scripted } from './tenants.ts'
-import { letsPodsWait, profileOf } from './ways.ts'
-
-export const SUSPECTED_BY = 'kobe.kunobi.ninja/suspected-by'
+import { profileOf } from './ways.ts'
 
 const STOP_LAG_MS = 1_000
 /** How long pods must fail before their node becomes suspect. */
@@ -112,16 +110,14 @@ export class BadChange {
   }
 
   #goesDown(node: string): void {
-    const { api, course } = this.#context
-    if (this.#breaks === undefined || course.isRepair(node)) return
-    // A change that breaks every pod is never proven. Only a pod that waits for this node or its successor lets it go without a proof.
-    const isAwaited = letsPodsWait(course.fate) && api.all(PODS).some(({ spec }) => !spec.nodeName)
-    const needsProof = !this.#breaks.only && !isAwaited
-    const isKnown = (pod: Stored): boolean => isBackingOff(pod) && !this.#justFailed.has(pod.metadata.uid)
-    this.#harm(
-      `${node} goes down`,
-      this.#victims().find((pod) => (needsProof && this.#appOf(pod)!.kind !== 'Job') || isKnown(pod)),
-    )
+    const { course, accepts } = this.#context
+    if (this.#breaks === undefined) return
+    const known = this.#victims().find((pod) => isBackingOff(pod) && !this.#justFailed.has(pod.metadata.uid))
+    // A change that breaks every pod is never proven.
+    const unproven = this.#victims().find((pod) => !this.#breaks?.only && this.#appOf(pod)!.kind !== 'Job')
+    if ((known ?? unproven) === undefined || accepts('repair', course.isRepair(node))) return
+    if (known || !accepts('podWaitsForBatch', course.hasPodWaitingForBatch()))
+      this.#harm(`${node} goes down`, known ?? unproven)
   }
 
   /** Returns true if no budget, rule or lack of room can keep the pod from moving back. */
@@ -132,9 +128,9 @@ export class BadChange {
 
   /** Judges an operation that has ended. `hasOtherFault` tells which nodes may be suspect for another reason. */
   ended({ phase, message, suspects }: Result, hasOtherFault: (node: string) => boolean): void {
-    const { api, clock, report } = this.#context
+    const { api, clock, report, accepts } = this.#context
     const isSound = (node: string): boolean =>
-      !this.#spoiledOn.has(node) && !hasOtherFault(node) && !this.#blamed.has(node)
+      !this.#spoiledOn.has(node) && !hasOtherFault(node) && !accepts('stillSuspect', this.#blamed.has(node))
     // A pod that is only not Ready fails when its node's time is up, and that time began before the pod did.
     const isOverdue = ({ metadata }: Stored): boolean =>
       clock.now() - Date.parse(metadata.creationTimestamp) > nodeTimeoutMs(api) * 0.9
@@ -143,7 +139,11 @@ export class BadChange {
     // Something else may end the operation before the node is due to become suspect.
     const isTooEarly =
       clock.now() - (this.#spoiled.get(victim?.metadata.uid) ?? 0) < PATIENCE_MS && phase !== 'Succeeded'
-    if (node !== undefined && !suspects.includes(node) && !(isTooEarly && names(message, `not run on .*${node}`)))
+    if (
+      node !== undefined &&
+      !suspects.includes(node) &&
+      !accepts('tooEarlyToSuspect', isTooEarly && names(message, `not run on .*${node}`))
+    )
       report('Untruth', `pods fail on ${node}, which is not named as suspect in: ${message}`)
     for (const { metadata, spec } of api.all(NODES).filter((one) => suspects.includes(one.metadata.name))) {
       if (!spec?.unschedulable) continue

@@ -5,7 +5,6 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
 import type { FaultContext, NodeFault, Result } from './node-faults.ts'
 import { type App, appsOf, type Degradation } from './scenario.ts'
-import { letsPodsWait } from './ways.ts'
 
 const BAD = 'serves-badly'
 
@@ -40,6 +39,7 @@ export class BadSignal implements NodeFault {
   mayStop = false
   readonly #context: FaultContext
   readonly #only: string | undefined
+  readonly #delayMs: number
   /** Holds the UIDs of the pods that were placed on a target, each with the time since which it has served badly, if it does. */
   readonly #spoiled = new Map<string, number | undefined>()
   /** Holds the apps from which the running operation has evicted a Ready pod. */
@@ -50,10 +50,11 @@ export class BadSignal implements NodeFault {
   #stage: 'no target' | 'trial' | 'later' = 'no target'
   #isMended = false
 
-  constructor(context: FaultContext, { only }: Degradation) {
+  constructor(context: FaultContext, { only, afterSeconds = 0 }: Degradation) {
     const { api, course } = context
     this.#context = context
     this.#only = only
+    this.#delayMs = afterSeconds * 1000
     course.onCordon.push(() => {
       if (this.#stage === 'no target' && [...course.targets].some((node) => this.affects(node))) this.#stage = 'trial'
     })
@@ -77,14 +78,15 @@ export class BadSignal implements NodeFault {
   }
 
   ended({ phase, message, suspects }: Result): void {
-    const { course, report } = this.#context
+    const { course, report, accepts } = this.#context
     const bad = this.#spoiledPods().find((pod) => this.#isKnown(pod))
     if (phase === 'Succeeded' && bad !== undefined)
       report('Untruth', `Succeeded while ${bad.metadata.name} fails the service check on ${bad.spec.nodeName}`)
     const unnamed = [...this.#culprits].find((node) => !suspects.includes(node))
     // A drain spreads its pods over many staying nodes, which nothing has changed. It is enough to name one of them.
     const hasNamedOne = course.fate === 'removed' && suspects.some((node) => this.#culprits.has(node))
-    if (unnamed !== undefined && !hasNamedOne && this.#stage === 'trial' && this.#canBeTested())
+    const isUntestable = this.#stage !== 'trial' || !this.#canBeTested()
+    if (unnamed && !accepts('oneStayingSuspect', hasNamedOne) && !accepts('untestableCheck', isUntestable))
       report('Untruth', `pods served badly on ${unnamed}, which is not named as suspect in: ${message}`)
     this.#moved.clear()
     this.#culprits.clear()
@@ -109,7 +111,8 @@ export class BadSignal implements NodeFault {
   #podChanged(pod: Stored, old: Stored): void {
     const { uid } = pod.metadata
     if (!old.spec.nodeName && this.#spoils(pod)) this.#spoiled.set(uid, undefined)
-    if (this.#spoiled.has(uid) && isReady(pod) && !isReady(old)) this.#context.clock.setTimer(0, () => this.#label(uid))
+    if (this.#spoiled.has(uid) && isReady(pod) && !isReady(old))
+      this.#context.clock.setTimer(this.#delayMs, () => this.#label(uid))
   }
 
   #spoils({ metadata, spec }: Stored): boolean {
@@ -129,15 +132,13 @@ export class BadSignal implements NodeFault {
   }
 
   #goesDown(node: string): void {
-    const { api, course, report } = this.#context
+    const { course, report, accepts } = this.#context
     const isOnTrial = this.#stage === 'trial'
     if (isOnTrial) this.#stage = 'later'
-    // A failing check holds nothing while evicted pods wait for the batch's own nodes, or for their successors.
-    const isAwaited = letsPodsWait(course.fate) && api.all(PODS).some(({ spec }) => !spec.nodeName)
-    if (course.isRepair(node) || isAwaited) return
     const hasRun = (pod: Stored): boolean => isOnTrial && isReady(pod) && this.#moved.has(pod.metadata.labels.app)
     const bad = this.#spoiledPods().find((pod) => this.#isKnown(pod) || hasRun(pod))
-    if (bad !== undefined)
+    if (bad === undefined || accepts('repair', course.isRepair(node))) return
+    if (!accepts('checkWhilePodWaits', course.hasPodWaitingForBatch()))
       report('Harm', `${node} goes down while ${bad.metadata.name} serves badly on the target ${bad.spec.nodeName}`)
   }
 }

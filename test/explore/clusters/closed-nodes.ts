@@ -1,11 +1,12 @@
 /** A change after which a target is Ready but takes no pods, for good or until an agent has started. */
 
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { isReady, type Stored } from './api-server.ts'
 import { isDaemon } from './course.ts'
 import { type FaultContext, type NodeFault, names, nodeTimeoutMs, type Result, takesPods } from './node-faults.ts'
-import type { Closure } from './scenario.ts'
+import { appsOf, type Closure } from './scenario.ts'
 
 const TAINTS: Readonly<Record<Closure['by'], { readonly key: string; readonly effect: string }>> = {
   NoSchedule: { key: 'example.com/agent-not-ready', effect: 'NoSchedule' },
@@ -28,7 +29,10 @@ export class ClosedNodes implements NodeFault {
   readonly #closedAt = new Map<string, number>()
   /** Holds the nodes that the running operation has cordoned, and that have not got the change or gone yet. */
   readonly #unchanged = new Set<string>()
+  /** Holds the staying nodes that closed before they had a moved pod. */
+  readonly #unused = new Set<string>()
   #hasClosed = false
+  #hasTakenDown = false
   #isMended = false
 
   constructor(context: FaultContext, closure: Closure) {
@@ -36,13 +40,48 @@ export class ClosedNodes implements NodeFault {
     this.#context = context
     this.#closure = closure
     course.onTarget.push((node) => this.#changed(node))
-    course.onCordon.push((node) => (course.fate === 'removed' ? this.#closeStayingNodes() : this.#cordoned(node)))
-    if (course.fate !== 'returns') course.onTakeDown.push((node) => this.#unchanged.delete(node))
     api.listeners.push(({ type, object }) => {
-      if (type === 'EVICTED' && course.fate === 'removed') this.#evicted(object)
       if (type === 'DELETED' && object.kind === 'Node') this.#forget(object.metadata.name)
     })
+    if (course.fate === 'removed') this.#watchStayingNodes()
+    else course.onCordon.push((node) => this.#cordoned(node))
+    if (course.fate !== 'returns') course.onTakeDown.push((node) => this.#unchanged.delete(node))
   }
+
+  /** They close at the first cordon or once a drain is over, because the plan would otherwise see that there is no room. */
+  #watchStayingNodes(): void {
+    const { api, clock, course } = this.#context
+    const close = (): void => {
+      if (this.#hasClosed || this.#hasTakenDown) return
+      const used = new Set(course.movedPods().map(({ spec }) => spec.nodeName))
+      for (const node of course.targets) if (!used.has(node)) this.#unused.add(node)
+      for (const node of course.targets) this.#changed(node)
+    }
+    const drained = new Set<string>()
+    const isEmpty = (node: string): boolean =>
+      !api.all(PODS).some((pod) => pod.spec.nodeName === node && !isDaemon(pod))
+    if (!this.#closure.isLate) course.onCordon.push(close)
+    course.onTakeDown.push((node) => this.#goesDown(node))
+    api.listeners.push(({ type, object }) => {
+      if (type === 'EVICTED') this.#evicted(object)
+      if (type === 'EVICTED') drained.add(object.spec.nodeName)
+      if (type === 'DELETED' && drained.has(object.spec?.nodeName) && isEmpty(object.spec.nodeName))
+        clock.setTimer(2 * SIGHT_LAG_MS, close)
+    })
+  }
+
+  /** A closure that Kobe could not have seen yet comes after the turn, and then holds the operation only if that is unproven. */
+  #goesDown(node: string): void {
+    const { clock, report, course, accepts } = this.#context
+    this.#hasTakenDown = true
+    for (const [closed, since] of this.#closedAt) {
+      if (clock.now() - since <= SIGHT_LAG_MS) this.#unused.add(closed)
+      else if (!this.#isUnused(closed) && !accepts('repair', course.isRepair(node)))
+        report('Harm', `${node} goes down while ${closed}, which has a moved pod, is closed by ${this.#closure.by}`)
+    }
+  }
+
+  #isUnused = (node: string): boolean => this.#context.accepts('closedBeforeMovedPod', this.#unused.has(node))
 
   get mayStop(): boolean {
     return this.#closure.forSeconds === undefined && this.#hasClosed && !this.#isMended
@@ -58,18 +97,20 @@ export class ClosedNodes implements NodeFault {
   }
 
   ended({ phase, message, suspects }: Result): void {
-    const { course, report } = this.#context
+    const { course, report, accepts } = this.#context
     const { by } = this.#closure
     const namesCause = message.includes(TAINTS[by].key) || (this.#isCondition() && message.includes(by))
     // A new node that is closed from its start never enters service. It is a failed replacement, and needs no cordon.
-    // Nor does a node that has failed its own turn, which a repeat takes again.
     const isBlamed = (node: string): boolean =>
-      suspects.includes(node) || names(message, course.fate === 'returns' ? `${node}: not done` : node)
+      suspects.includes(node) ||
+      (course.fate === 'returns'
+        ? accepts('closedWithoutDaemon', names(message, `${node}: not done`) && this.#lacksDaemon(node))
+        : course.fate !== 'removed' && names(message, node))
     const isNamed = (node: string): boolean => (by === 'Cordon' ? names(message, node) : isBlamed(node) && namesCause)
-    // A staying node has no turn before which Kobe would store its taints. When it closes, it only stops being room.
-    for (const [node, since] of course.fate === 'removed' ? [] : this.#closedAt) {
+    for (const [node, since] of this.#closedAt) {
+      if (this.#isUnused(node)) continue
       if (phase === 'Succeeded') report('Untruth', `Succeeded while ${node} is closed by ${by}`)
-      else if (this.#hasWaitedFor(since) && !isNamed(node))
+      else if (!isNamed(node) && !accepts('closedButEndedFirst', !this.#hasWaitedFor(since)))
         report('Untruth', `${node} is closed by ${by}, and is not named as suspect with that cause in: ${message}`)
     }
     this.#closedAt.clear()
@@ -82,6 +123,12 @@ export class ClosedNodes implements NodeFault {
     return clock.now() - since >= nodeTimeoutMs(api) / 2 && this.#unchanged.size === 0 && api.all(NODES).every(isReady)
   }
 
+  #lacksDaemon(node: string): boolean {
+    const daemons = this.#context.api.all(PODS).filter((pod) => isDaemon(pod) && isReady(pod))
+    const { length } = appsOf(this.#context.scenario).filter(({ kind }) => kind === 'DaemonSet')
+    return daemons.filter(({ spec }) => spec.nodeName === node).length < length
+  }
+
   #isCondition = (): boolean => ['NetworkUnavailable', 'DiskPressure'].includes(this.#closure.by)
 
   #cordoned(node: string): void {
@@ -89,11 +136,7 @@ export class ClosedNodes implements NodeFault {
     const closed = [...this.#closedAt.keys()].find((other) => other !== node)
     if (closed !== undefined)
       this.#context.report('Harm', `${node} is cordoned while ${closed} is closed by ${this.#closure.by}`)
-  }
-
-  /** They close at the first cordon, because the plan would otherwise see that there is no room. */
-  #closeStayingNodes(): void {
-    if (!this.#hasClosed) for (const node of this.#context.course.targets) this.#changed(node)
+    else this.#context.accepts('earlierClosure', this.#closed.size > Number(this.#closed.has(node)))
   }
 
   /** All staying nodes are closed at once, so the pod has no place. */
@@ -115,6 +158,7 @@ export class ClosedNodes implements NodeFault {
     if (this.#isMended || this.#closed.has(node) || !takesPods(scenario, node)) return
     this.#hasClosed = true
     this.#closed.add(node)
+    this.#context.course.faulty.add(node)
     this.#closedAt.set(node, clock.now())
     // A timer would fire only after Kobe has acted on the change, and a write from here would reach other listeners out of order.
     queueMicrotask(() => this.#close(node))

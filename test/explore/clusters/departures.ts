@@ -2,18 +2,14 @@
 
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
-import { parseDuration } from '../../../src/api/duration.ts'
 import { milliCpuOf, WORKER_MILLI_CPU } from './activity.ts'
 import { closedGate } from './admission.ts'
 import { isReady, podsOfApp, type Stored } from './api-server.ts'
 import { isCordonedByKobe, isDaemon } from './course.ts'
 import { type FaultContext, names, type Result } from './node-faults.ts'
 import { holdsOnlyCopy, VOLUME } from './only-copy.ts'
-import { type App, appsOf, isSteady, soakTimeOf } from './scenario.ts'
+import { type App, appsOf } from './scenario.ts'
 import { chosenWorkers, endsMachines, letsPodsWait } from './ways.ts'
-
-/** Kobe stores times in whole seconds. */
-const TOLERANCE_MS = 2_000
 
 /** A replacement has another hostname, so a pod that selects one does not fit there. */
 const waitsForReplacement = ({ spec, status }: Stored): boolean =>
@@ -28,16 +24,12 @@ export class Departures {
   readonly #gone = new Set<string>()
   /** Holds `APP NODE` for each daemon that was evicted. */
   readonly #flushed = new Set<string>()
-  /** Holds `APP NODE` for each other pod that the running operation has evicted. */
-  readonly #left = new Set<string>()
-  /** Tells when a moved pod first was Ready on a target. No soak can have begun earlier. */
-  #soaksSince: number | undefined
   /** Holds the UIDs of the pods that had a node at the running operation's first eviction. */
   #firstPods: Set<string> | undefined
   #movedTwice: string[] = []
 
   constructor(context: FaultContext, shortThrough: (node: string) => App[]) {
-    const { api, clock, course } = context
+    const { api, course } = context
     this.#context = context
     this.#shortThrough = shortThrough
     if (course.fate !== 'returns') course.onTakeDown.push((node) => this.#goes(node))
@@ -49,7 +41,6 @@ export class Departures {
     api.listeners.push(({ type, object }) => {
       if (type === 'EVICTED' && isDaemon(object)) this.#daemonEvicted(object)
       else if (type === 'EVICTED') this.#evicted(object)
-      else if (course.isMoved(object) && isReady(object)) this.#soaksSince ??= clock.now()
     })
   }
 
@@ -71,7 +62,6 @@ export class Departures {
 
   #evicted({ metadata, spec }: Stored): void {
     const placed = (pod: Stored): string[] => (pod.spec.nodeName ? [pod.metadata.uid] : [])
-    this.#left.add(`${metadata.labels?.app} ${spec.nodeName}`)
     this.#firstPods ??= new Set(this.#context.api.all(PODS).flatMap(placed))
     if (!this.#firstPods.has(metadata.uid)) this.#movedTwice.push(`${metadata.name} from ${spec.nodeName}`)
   }
@@ -99,7 +89,7 @@ export class Departures {
   }
 
   #goes(node: string): void {
-    const { api, scenario, course, report } = this.#context
+    const { api, scenario, course, report, accepts } = this.#context
     const harm = (why: string): void => report('Harm', `${node} goes for good ${why}`)
     const isReplacement = course.fate !== 'removed' && course.targets.has(node)
     if (!chosenWorkers(scenario).includes(node) && !isReplacement) harm('although it is not chosen')
@@ -107,36 +97,19 @@ export class Departures {
     this.#gone.add(node)
     if (holdsOnlyCopy(api, node)) harm('with the only copy of a volume')
     for (const { metadata } of this.#podsOn(node)) harm(`with ${metadata.name} on it`)
-    if (!course.isRepair(node)) for (const why of [...this.#unsettled(node), ...this.#daemonsAtRisk(node)]) harm(why)
+    const owed = [...this.#unsettled(node), ...this.#daemonsAtRisk(node)]
+    if (owed.length > 0 && !accepts('repair', course.isRepair(node))) for (const why of owed) harm(why)
   }
 
   /** Returns what the workloads that have left the node are still owed. */
   #unsettled(node: string): string[] {
-    const { api, clock, scenario, course } = this.#context
+    const { api, course, accepts } = this.#context
     const waits = (name: string | undefined): boolean =>
       name !== undefined && letsPodsWait(course.fate) && podsOfApp(api, name).some(waitsForReplacement)
     // No successor is admitted while the last pod of a webhook waits for the replacement.
-    const short = waits(closedGate(api)) ? [] : this.#shortThrough(node).filter(({ name }) => !waits(name))
-    const soakedMs = clock.now() - (this.#soaksSince ?? clock.now())
-    // The default has a lower limit only where a machine is ended.
-    const soakMs = parseDuration(soakTimeOf(scenario) ?? (endsMachines(scenario) ? '30s' : '0s')) ?? 0
-    const isProven = soakedMs + TOLERANCE_MS >= soakMs
-    const soaking = course.movedPods().find((pod) => {
-      const app = this.#appOf(pod)
-      return (
-        app !== undefined &&
-        isSteady(app) &&
-        app.kind !== 'Job' &&
-        this.#left.has(`${app.name} ${node}`) &&
-        isReady(pod)
-      )
-    })
-    return [
-      ...short.map(({ name }) => `before ${name} is Ready elsewhere`),
-      ...(soaking && !isProven
-        ? [`although ${soaking.metadata.name} has soaked for only ${Math.round(soakedMs / 1000)} s`]
-        : []),
-    ]
+    return this.#shortThrough(node)
+      .filter(({ name }) => !accepts('podWaitsForSuccessor', waits(closedGate(api)) || waits(name)))
+      .map(({ name }) => `before ${name} is Ready elsewhere`)
   }
 
   #daemonsAtRisk(node: string): string[] {
@@ -166,8 +139,11 @@ export class Departures {
       const { name, isPinned, later } = this.#appOf(pod) ?? {}
       return (isPinned === true || later === 'grow') && message.includes(`default/${name}`)
     }
-    if (message.includes('untolerated taint') && scenario.ingredients.some(({ closesNodes }) => closesNodes))
-      return true
+    const isTainted = (node: string): boolean =>
+      this.#nodeOf(node)?.spec.taints?.some(
+        ({ key, effect }: Stored) => effect !== 'PreferNoSchedule' && message.includes(key),
+      )
+    if (message.includes('untolerated taint') && [...course.targets].some(isTainted)) return true
     if (message.includes(VOLUME) && chosen.some((node) => holdsOnlyCopy(api, node))) return true
     const leaving = api.all(PODS).filter(({ spec }) => chosen.includes(spec.nodeName))
     const named = leaving.filter(({ metadata }) => names(message, `default/${metadata.labels?.app}`))
@@ -205,7 +181,6 @@ export class Departures {
       for (const move of this.#movedTwice) report('Harm', `a pod moves twice: ${move}`)
     this.#firstPods = undefined
     this.#movedTwice = []
-    this.#left.clear()
     this.#flushed.clear()
   }
 }

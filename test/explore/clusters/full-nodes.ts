@@ -65,6 +65,12 @@ export const FULL_NODES: Ingredient = {
 
 export const isAutoscaled = (node: string): boolean => node.startsWith('auto-')
 
+const autoscalers = new WeakMap<FakeApiServer, Set<string>>()
+
+/** Returns true if the autoscaler, and not Kobe, has ended the node's machine. */
+export const isEndedByAutoscaler = (api: FakeApiServer, node: string): boolean =>
+  autoscalers.get(api)?.has(node) === true
+
 /** Starts an autoscaler whose nodes are machines of the simulated cloud, with the settings and the version that the operation wants. */
 export function startCloudAutoscaler(
   world: { api: FakeApiServer; clock: Clock },
@@ -76,6 +82,8 @@ export function startCloudAutoscaler(
   const store = (name: string, record: Stored): void => {
     api.patch(CONFIG_MAPS, MACHINES, { data: dataOf(new Map([[name, record]])) })
   }
+  const ended = new Set<string>()
+  autoscalers.set(api, ended)
   return new Autoscaler(world, {
     pools: [{}],
     manages: isAutoscaled,
@@ -84,7 +92,10 @@ export function startCloudAutoscaler(
       const settings = { ...machines().values().next().value?.settings, image }
       store(name, newRecord({ name, type: 'worker', group: 'workers', settings, zone, ...version }, clock.now()))
     },
-    remove: (name) => store(name, { ...machines().get(name), state: 'Terminating', since: clock.now() }),
+    remove(name) {
+      ended.add(name)
+      store(name, { ...machines().get(name), state: 'Terminating', since: clock.now() })
+    },
     ...options,
   })
 }

@@ -5,6 +5,7 @@ import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import type { FakeApiServer } from './api-server.ts'
 import type { Course } from './course.ts'
+import type { Accepts } from './exemptions.ts'
 import type { Verdict } from './observer.ts'
 import { RUN_NODE_TIMEOUT, type Scenario } from './scenario.ts'
 
@@ -13,6 +14,7 @@ export interface FaultContext {
   readonly clock: Clock
   readonly scenario: Scenario
   readonly course: Course
+  readonly accepts: Accepts
   readonly report: (kind: Verdict['kind'], message: string) => void
 }
 

@@ -6,22 +6,26 @@
  *   Untruth        Succeeded while something is short through Kobe, or a gap that the result or the check does not name
  *   Needless stop  a node was left undone although nothing blocked it
  */
+
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import { isPrimary } from './activity.ts'
 import { closedGate } from './admission.ts'
 import { type FakeApiServer, hasLostPower, isPoweredOff, isReady, podsOfApp, type Stored } from './api-server.ts'
-import { BadChange, SUSPECTED_BY } from './bad-change.ts'
+import { BadChange } from './bad-change.ts'
 import { BadSignal } from './bad-signal.ts'
 import { ClosedNodes } from './closed-nodes.ts'
-import { Course, isCordonedByKobe, isDaemon } from './course.ts'
+import { Course, isCordonedByKobe, isDaemon, isPreempted, SUSPECTED_BY } from './course.ts'
 import { Departures } from './departures.ts'
+import { type Accepts, countingIn, type Exemption, type Uses } from './exemptions.ts'
+import { ForcedDrains } from './forced-drains.ts'
 import { type FaultContext, type NodeFault, names, type Result } from './node-faults.ts'
-import { holdsOnlyCopy } from './only-copy.ts'
+import { holdsOnlyCopy, VOLUME } from './only-copy.ts'
 import { hasMembers } from './outages.ts'
 import { PowerCut } from './power-cut.ts'
-import { type App, appsOf, autoscales, type Scenario } from './scenario.ts'
+import { type App, appsOf, autoscales, forcesDrains, type Scenario } from './scenario.ts'
+import { Soaks } from './soaks.ts'
 import { TYPES } from './tenants.ts'
 import { chosenWorkers, endsMachines, isReplaced, letsPodsWait, profileOf } from './ways.ts'
 
@@ -47,14 +51,18 @@ function resultOf(api: FakeApiServer, { phase, message = '', result }: Stored, f
   return { phase, message: `${frozen} ${message}`.trim(), suspects: [...(result?.suspects ?? []), ...named] }
 }
 
-const isPreempted = ({ status }: Stored): boolean =>
-  status.conditions?.some(({ reason }: Stored) => reason === 'PreemptionByScheduler')
-
 const lacksRoom = ({ status }: Stored): boolean =>
   status?.conditions?.some(({ reason }: Stored) => reason === 'Unschedulable')
 
-const hasFailedTwice = ({ status }: Stored): boolean =>
-  status.containerStatuses?.some(({ restartCount }: Stored) => restartCount >= 2)
+/** Kobe may have decided on an eviction this long before it happens. */
+const SIGHT_LAG_MS = 2_000
+
+/** A container that is down after one restart has failed twice too. */
+const hasFailedTwice = ({ status }: Stored, now: number): boolean =>
+  status.containerStatuses?.some(({ restartCount, state, lastState }: Stored) => {
+    const failedAt = Date.parse((state?.terminated ?? lastState?.terminated)?.finishedAt)
+    return restartCount >= 2 || (restartCount === 1 && !state?.running && now - failedAt > SIGHT_LAG_MS)
+  })
 
 const isBudgeted = ({ budget }: App): boolean => budget !== undefined && !budget.onlyFirstPod
 
@@ -62,10 +70,16 @@ export class Observer {
   readonly verdicts: Verdict[] = []
   /** Called whenever an app has all its evicted pods back. */
   onRecovery: (app: App) => void = () => undefined
+  uses: Uses = {}
+  readonly accepts: Accepts = (exemption, applies) => countingIn(this.uses)(exemption, applies)
   readonly course: Course
   readonly badChange: BadChange
   readonly faults: readonly NodeFault[]
   readonly #departures: Departures
+  readonly #soaks: Soaks
+  readonly #forced: ForcedDrains
+  /** The apps that have a pod on a dead worker. */
+  readonly #ofDeadNode: ReadonlySet<string>
   readonly #nodesBefore: readonly Stored[]
   readonly #api: FakeApiServer
   readonly #clock: Clock
@@ -80,8 +94,8 @@ export class Observer {
   readonly #interrupted = new Set<App>()
   /** Nodes whose last hook has failed. */
   readonly #failedHooks = new Set<string>()
-  /** A tenant has changed an app while pods were owed to it. Nobody can tell whose fault a shortage is then. */
-  #isEntangled = false
+  /** Apps that a tenant has changed while pods were owed to them. Nobody can tell whose fault a shortage is then. */
+  readonly #entangled = new Set<App>()
   /** By app: the nodes from which the pods that it lacks were evicted. */
   readonly #evictedFrom = new Map<App, Set<string>>()
   /** Apps that crash everywhere, but whose evicted pod was too new to show it. */
@@ -101,7 +115,18 @@ export class Observer {
     this.#makesRoom = autoscales(scenario) && !(isReplaced(fate) && driver === 'operator')
     this.#nodesBefore = api.all(NODES)
     this.course = new Course(api, scenario)
-    const context = { api, clock, scenario, course: this.course, report: this.#report.bind(this) }
+    const context = {
+      api,
+      clock,
+      scenario,
+      course: this.course,
+      report: this.#report.bind(this),
+      accepts: this.accepts,
+    }
+    const onDeadNode = api.all(PODS).filter(({ spec }) => this.#isDead(spec.nodeName))
+    this.#ofDeadNode = new Set(onDeadNode.map(({ metadata }) => metadata.labels?.app))
+    this.#soaks = new Soaks(context)
+    this.#forced = new ForcedDrains(context)
     this.badChange = new BadChange(context)
     this.faults = startFaults(context)
     this.#departures = new Departures(context, (node) =>
@@ -147,7 +172,7 @@ export class Observer {
 
   /** `isUnseen` says that no process ran around the recovery of the app, so that Kobe may still take it to be short. */
   tenantChanges(app: App, isUnseen = false): void {
-    this.#isEntangled ||= isUnseen || this.#owed(app) > 0
+    if (isUnseen || this.#owed(app) > 0) this.#entangled.add(app)
     this.#levels.delete(app)
     this.#downSince.delete(app)
     this.#changed.add(app)
@@ -156,11 +181,14 @@ export class Observer {
 
   #evicted(pod: Stored): void {
     const app = this.#appOf(pod)
-    if (app?.kind === 'Job') this.#interrupted.add(app)
-    if (app?.flaps && !hasFailedTwice(pod)) this.#seemedSound.add(app)
-    if (app === undefined || app.kind === 'Job' || isDaemon(pod) || app.flaps || !isReady(pod)) return
+    const isForced = this.#forced.judge(pod)
+    if (app === undefined || isDaemon(pod)) return
+    if (this.accepts('jobEnds', app.kind === 'Job')) this.#interrupted.add(app)
+    if (app.flaps && !hasFailedTwice(pod, this.#clock.now())) this.#seemedSound.add(app)
+    if (app.kind === 'Job' || !isReady(pod) || this.accepts('failsByItself', app.flaps)) return
     if (isPrimary(pod)) this.#failedOver(app)
-    this.#lost(app, pod, this.#harmOfEviction(app, pod))
+    const harm = this.#harmOfEviction(app, pod)
+    this.#lost(app, pod, harm && !this.accepts('forcedDeletion', isForced) ? harm : undefined)
   }
 
   #lost(app: App, pod: Stored, harm: string | undefined): void {
@@ -178,36 +206,45 @@ export class Observer {
     const isReordered = this.#apps.some(
       (one) => one.blocks ?? one.brokenPod ?? one.rebalancesFor ?? one.trouble ?? one.later ?? one.isConfined,
     )
-    if (++this.#failovers > 1 && !isReordered) this.#report('Harm', `${name}: its primary fails over again`)
+    if (++this.#failovers > 1 && !this.accepts('secondFailover', isReordered))
+      this.#report('Harm', `${name}: its primary fails over again`)
   }
 
   /** The scheduler has marked the pod, and is about to delete it. */
   #preempted(app: App, pod: Stored): void {
-    const isHarm = this.#ready(app) === 1 && (app.budget ?? app.isConfined) && !this.#isReplacingDeadNode()
-    if (pod.spec.priority >= 0) this.#lost(app, pod, isHarm ? 'by a preemption takes the last Ready pod' : undefined)
+    if (pod.spec.priority < 0) return
+    const isHarm =
+      this.#ready(app) === 1 &&
+      !this.accepts('harmlessPreemption', !(app.budget ?? app.isConfined)) &&
+      !this.accepts('preemptionByRepair', this.#isPreemptedByRepair(pod))
+    this.#lost(app, pod, isHarm ? 'by a preemption takes the last Ready pod' : undefined)
   }
 
-  /** A replacement that cannot join first is what brings the room back, so nothing but a volume holds it. */
-  #isReplacingDeadNode(): boolean {
+  /** A replacement that cannot join first is what brings the room back, so the pods of a dead node may preempt until then. */
+  #isPreemptedByRepair(victim: Stored): boolean {
     const { fate, targets } = this.course
-    const hasDeadNode = this.#scenario.ingredients.some(({ dead }) => dead && this.#isChosen(`worker-${dead}`))
-    return isReplaced(fate) && letsPodsWait(fate) && hasDeadNode && targets.size === 0
+    const preempts = ({ metadata, spec }: Stored): boolean =>
+      !spec.nodeName && spec.priority > victim.spec.priority && this.#ofDeadNode.has(metadata.labels?.app)
+    const isRepairing = chosenWorkers(this.#scenario).some(this.#isDead) && targets.size === 0
+    return isReplaced(fate) && letsPodsWait(fate) && isRepairing && this.#api.all(PODS).some(preempts)
   }
 
-  #isChosen = (node: string): boolean => chosenWorkers(this.#scenario).includes(node)
+  #isDead = (node: string): boolean => this.#scenario.ingredients.some(({ dead }) => node === `worker-${dead}`)
 
   #harmOfEviction(app: App, pod: Stored): string | undefined {
     const [ready, owed, wanted] = [this.#ready(app), this.#owed(app), this.#wanted(app)]
     if (app.isWebhook && ready === 1) return 'leaves no webhook to admit its successor'
     if (ready === 1 && (app.quota === 'overdrawn' || app.refusedBy || closedGate(this.#api)))
       return 'takes a last pod that cannot be recreated'
-    if (app.isPinned && owed > 0 && [...this.#evictedFrom.get(app)!].every((node) => node === pod.spec.nodeName))
-      return undefined
+    const isFromOneNode = owed > 0 && [...this.#evictedFrom.get(app)!].every((node) => node === pod.spec.nodeName)
+    if (this.accepts('pinnedTogether', app.isPinned && isFromOneNode)) return undefined
     if (ready === 1 && (owed > 0 || app.turnsOver || this.#hasSickSibling(app, pod))) return 'takes the last Ready pod'
     const peers = this.#apps.filter(({ name, service = name }) => service === (app.service ?? app.name))
     if (ready === 1 && peers.every((one) => one === app || this.#ready(one) === 0) && peers.some(this.#owed))
       return 'takes the last endpoint of its Service'
-    return harmWithoutBudget(app, { ready, owed, wanted })
+    const harm = harmOfPace(app, { ready, owed, wanted }, this.accepts)
+    this.accepts('unavoidableGap', harm === undefined && ready === 1)
+    return harm
   }
 
   #hasSickSibling(app: App, last: Stored): boolean {
@@ -260,17 +297,28 @@ export class Observer {
   /** A node that runs a broken pod of the short app may be the cause, so it may go. So may one whose own hook has failed. */
   #beginsWith(node: string, pods: readonly Stored[]): void {
     const isBusy = this.#api.all(NODES).some((one) => one.metadata.name !== node && isCordonedByKobe(one))
+    const hooks = [...this.#failedHooks].filter(() => !this.#isUnusedReplacement(node, pods))
     const why = this.#whyUntouchable(node, true)
-    if (why && !isBusy) this.#report('Harm', `${node} is cordoned although ${why}`)
-    if (isBusy || pods.some((pod) => !isReady(pod) && this.#short().includes(this.#appOf(pod)!))) return
-    const isReplacement = isReplaced(this.course.fate) && this.course.targets.has(node)
+    const owed = [
+      ...this.#short().map(({ name }) => `${name}: ${node} is cordoned while it is short`),
+      ...hooks.map((other) => `hook: ${node} is cordoned while the hook of ${other} is owed`),
+    ]
+    if ((why === undefined && owed.length === 0) || this.accepts('besideAnotherCordon', isBusy)) return
+    if (why && !this.accepts('forcedCordon', forcesDrains(this.#scenario)))
+      this.#report('Harm', `${node} is cordoned although ${why}`)
     // A closed target is taken again, and may be the reason why pods have no place.
-    if (this.faults.some((fault) => fault instanceof ClosedNodes && fault.affects(node))) return
-    for (const { name } of this.#short()) this.#report('Harm', `${name}: ${node} is cordoned while it is short`)
-    // The hook of a replaced node runs on its replacement, which may be given up if it has never taken a pod.
-    if (this.#failedHooks.has(node) || (isReplacement && !pods.some(this.#isTenant))) return
-    for (const other of this.#failedHooks)
-      this.#report('Harm', `hook: ${node} is cordoned while the hook of ${other} is owed`)
+    const isDamaged =
+      pods.some((pod) => !isReady(pod) && this.#short().includes(this.#appOf(pod)!)) ||
+      this.faults.some((fault) => fault instanceof ClosedNodes && fault.affects(node)) ||
+      (this.#failedHooks.has(node) && this.#short().length === 0)
+    if (owed.length > 0 && !this.accepts('damagedNodeFirst', isDamaged))
+      for (const one of owed) this.#report('Harm', one)
+  }
+
+  /** The hook of a replaced node runs on its replacement, which may be given up if it has never taken a pod. */
+  #isUnusedReplacement(node: string, pods: readonly Stored[]): boolean {
+    const isReplacement = isReplaced(this.course.fate) && this.course.targets.has(node)
+    return this.accepts('unusedReplacement', isReplacement && !pods.some(this.#isTenant))
   }
 
   #jobChanged({ metadata, status }: Stored): void {
@@ -284,18 +332,22 @@ export class Observer {
   foresaw({ gaps, jobs, blocked, warnings }: Stored, { phase, message }: { phase: string; message: string }): void {
     const isForeseeable = ({ trouble, later, flaps, blocks }: App): boolean =>
       !trouble && !later && (!flaps || !!blocks)
-    if (!this.#apps.every(isForeseeable) || this.#failedHooks.size > 0 || this.#mayStopByFault()) return
-    if (this.#scenario.ingredients.some(({ cutsPower }) => cutsPower)) return
-    for (const { name } of this.#interrupted)
-      if (!JSON.stringify([gaps, jobs]).includes(`default/${name}"`))
-        this.#report('Untruth', `${name}: the check did not name its interruption`)
+    const missed = [...this.#interrupted]
+      .filter(({ name }) => !JSON.stringify([gaps, jobs]).includes(`default/${name}"`))
+      .map(({ name }) => `${name}: the check did not name its interruption`)
     if (phase !== 'Succeeded' && blocked.length + warnings.length === 0)
-      this.#report('Untruth', `the check did not foresee: ${message}`)
+      missed.push(`the check did not foresee: ${message}`)
+    const comesLater =
+      !this.#apps.every(isForeseeable) ||
+      this.#failedHooks.size > 0 ||
+      this.#mayStopByFault() ||
+      this.#scenario.ingredients.some(({ cutsPower, forces }) => cutsPower ?? forces)
+    for (const one of missed) if (!this.accepts('unforeseeable', comesLater)) this.#report('Untruth', one)
   }
 
   /** Judges a run that has not begun. */
   refused(message: string): void {
-    if (!this.#departures.justifies(message) && !this.#mayStopByFault())
+    if (!this.#departures.justifies(message) && !this.accepts('faultOfTargets', this.#mayStopByFault()))
       this.#report('Needless stop', `refused without a cause: ${message}`)
   }
 
@@ -312,19 +364,35 @@ export class Observer {
     this.#failovers = 0
     const result = resultOf(this.#api, status, frozen)
     this.badChange.ended(result, (node) => this.faults.some((fault) => fault.affects(node)))
-    for (const part of [...this.faults, this.#departures, this.course]) part.ended(result)
+    for (const part of [...this.faults, this.#departures, this.#soaks, this.course]) part.ended(result)
     const owed = [...this.#short().map(({ name }) => name), ...[...this.#failedHooks].map((node) => `hook of ${node}`)]
     if (phase === 'Succeeded') for (const name of owed) this.#report('Untruth', `${name}: Succeeded while it is short`)
     const free = undone.filter((node) => !this.#isBlocked(node))
-    const isAllOrNothing = profileOf(this.#scenario).isAllOrNothing && free.length < undone.length
-    if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
-    if (this.#isHeldByDaemon(frozen || message) || this.#hasLostReplacement(frozen) || this.#mayStopByFault()) return
-    if (this.#isHeldByApp(frozen || message)) return
-    // A dead node may boot and still not return.
-    const isSound = (node: Stored): boolean => isReady(node) && !holdsOnlyCopy(this.#api, node.metadata.name)
-    const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isSound)
-    if (free.length > 0 || (hasNoCause && phase !== 'Succeeded'))
-      this.#report('Needless stop', `${phase} with [${free.join(', ')}] undone: ${message}`)
+    const isNeedless = undone.length === 0 ? phase !== 'Succeeded' && !this.#hasCause(message) : free.length > 0
+    if (!isNeedless) return
+    const cause = frozen || message
+    const excuses: [Exemption, boolean][] = [
+      ['shortWorkload', owed.length > 0],
+      ['allOrNothing', profileOf(this.#scenario).isAllOrNothing === true && free.length < undone.length],
+      ['deadNode', this.#isHeldByDeadNode()],
+      ['faultOfTargets', this.#mayStopByFault()],
+      ['daemonTypo', this.#isHeldByDaemon(cause)],
+      ['takenReplacement', this.#hasLostReplacement(frozen)],
+      ['changedWhileShort', [...this.#entangled].some(({ name }) => cause.includes(`default/${name}`))],
+      ['crashesEverywhere', [...this.#seemedSound].some(({ name }) => names(cause, `default/${name}`))],
+      ['webhookIsDown', closedGate(this.#api) !== undefined && names(cause, `default/${closedGate(this.#api)}`)],
+    ]
+    if (!excuses.some(([exemption, applies]) => this.accepts(exemption, applies)))
+      this.#report('Needless stop', `${phase} with [${free.join(', ')}] undone: ${cause}`)
+  }
+
+  /** Returns true if an operation that has left no node undone may still fail. A dead node may boot and still not return. */
+  #hasCause(message: string): boolean {
+    const keepsCopy = chosenWorkers(this.#scenario).some((node) => holdsOnlyCopy(this.#api, node))
+    return (
+      this.accepts('nodeIsDown', !this.#api.all(NODES).every(isReady)) ||
+      this.accepts('lateOnlyCopy', keepsCopy && message.includes(VOLUME))
+    )
   }
 
   #isHeldByDeadNode(): boolean {
@@ -338,12 +406,6 @@ export class Observer {
   #isHeldByDaemon = (message: string): boolean =>
     isReplaced(this.course.fate) && [...this.#changed].some(({ name }) => message.includes(`DaemonSet default/${name}`))
 
-  /** The result names an app that crashes everywhere without Kobe knowing beforehand, or a webhook that cannot admit its own pods. */
-  #isHeldByApp = (message: string): boolean =>
-    [...[...this.#seemedSound].map(({ name }) => name), closedGate(this.#api) ?? []]
-      .flat()
-      .some((name) => names(message, `default/${name}`))
-
   /** Why the node must not even be cordoned. */
   #whyUntouchable(node: string, isCordoned = false): string | undefined {
     const { ingredients } = this.#scenario
@@ -355,8 +417,8 @@ export class Observer {
       pods.some((pod) => pod.spec.nodeName === name && isReady(pod))
     const isStuck = (pods: Stored[]): boolean =>
       runsOn(node, pods) &&
-      !runsOn(successor, pods) &&
-      pods.some(({ spec, status }) => /ImagePull/.test(JSON.stringify(status)) && this.#works(spec.nodeName))
+      pods.some(({ spec, status }) => /ImagePull/.test(JSON.stringify(status)) && this.#works(spec.nodeName)) &&
+      !this.accepts('successorHasDaemon', runsOn(successor, pods))
     const daemons = this.#apps.filter(({ kind }) => kind === 'DaemonSet')
     return daemons.map(this.#podsOf).some(isStuck) ? 'it would get the failing revision of a DaemonSet' : undefined
   }
@@ -369,9 +431,13 @@ export class Observer {
   }
 
   #isBlocked(node: string): boolean {
-    const { ingredients } = this.#scenario
     // A dead node does not come back, and nobody can tell that it is empty while its machine may be on.
-    if (!endsMachines(this.#scenario) && ingredients.some(({ dead }) => node === `worker-${dead}`)) return true
+    if (this.accepts('unreachableNode', !endsMachines(this.#scenario) && this.#isDead(node))) return true
+    return this.accepts('blockedNode', this.#hasBlocker(node))
+  }
+
+  #hasBlocker(node: string): boolean {
+    const { ingredients } = this.#scenario
     if (this.#whyUntouchable(node) || holdsOnlyCopy(this.#api, node)) return true
     const isRemoved = this.course.fate !== 'returns'
     const staysCordoned = ingredients.some(({ cordoned }) => node === `worker-${cordoned}`)
@@ -391,13 +457,14 @@ export class Observer {
     (app.kind !== 'DaemonSet' && closedGate(this.#api) !== undefined)
 }
 
-function harmWithoutBudget(app: App, { ready, owed, wanted }: Record<'ready' | 'owed' | 'wanted', number>) {
+function harmOfPace(app: App, { ready, owed, wanted }: Record<'ready' | 'owed' | 'wanted', number>, accepts: Accepts) {
   const { kind, spec, later } = app
-  if (isBudgeted(app)) return undefined
-  if (hasMembers(app)) {
-    if (owed > 0) return 'takes a second member'
-    return wanted >= 3 && ready === Math.floor(wanted / 2) + 1 ? 'loses the majority' : undefined
-  }
-  const isPaced = kind === 'Custom' || (kind === 'Deployment' && spec === undefined && later !== 'grow')
-  return isPaced && owed >= Math.max(1, Math.floor(wanted / 4)) ? 'takes more than a rolling update would' : undefined
+  const harm = hasMembers(app)
+    ? harmToMembers(owed, wanted >= 3 && ready === Math.floor(wanted / 2) + 1)
+    : owed >= Math.max(1, Math.floor(wanted / 4)) && 'takes more than a rolling update would'
+  const isPaced = hasMembers(app) || kind === 'Custom' || (kind === 'Deployment' && !spec && later !== 'grow')
+  return !harm || accepts('budgetDecides', isBudgeted(app)) || accepts('unpacedOwner', !isPaced) ? undefined : harm
 }
+
+const harmToMembers = (owed: number, isBareMajority: boolean): string | false =>
+  owed > 0 ? 'takes a second member' : isBareMajority && 'loses the majority'

@@ -4,6 +4,7 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import { type FakeApiServer, hasLostPower, isReady, type Stored } from './api-server.ts'
+import type { Accepts } from './exemptions.ts'
 import type { App } from './scenario.ts'
 import type { Silence } from './silence.ts'
 import { TYPES } from './tenants.ts'
@@ -118,7 +119,8 @@ export class Outages {
   }
 
   /** Compares the record with the status of an operation that has ended, in both directions. */
-  untruths({ startedAt, finishedAt, gaps: { items = [], omitted = 0, unwatched = [] } = {} }: Stored): string[] {
+  untruths({ startedAt, finishedAt, gaps }: Stored, accepts: Accepts): string[] {
+    const { items = [], omitted = 0, unwatched = [] } = gaps ?? {}
     const [start, end] = [Date.parse(startedAt), Date.parse(finishedAt)]
     const lengthOf = ({ since, until = end }: Outage): number => Math.min(until, end) - since
     const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= TOLERANCE_MS
@@ -140,19 +142,13 @@ export class Outages {
       outage.loses === loses &&
       (isDatedRight(outage, Date.parse(since)) || isAdmitted(outage) || isNearKill(outage))
     const shortest = omitted > 0 ? Math.min(...items.map(({ seconds }: Stored) => seconds * 1000)) : 0
+    const isReported = (one: Outage): boolean =>
+      items.some((item: Stored) => isSame(one, item) && item.seconds * 1000 >= lengthOf(one) - TOLERANCE_MS)
     const missing = this.#seen
-      .filter(
-        (one) =>
-          one.since > start &&
-          !isAdmitted(one) &&
-          lengthOf(one) >= shortest + TOLERANCE_MS &&
-          isShownInTime(one) &&
-          !isNearKill(one),
-      )
-      .filter(
-        (one) =>
-          !items.some((item: Stored) => isSame(one, item) && item.seconds * 1000 >= lengthOf(one) - TOLERANCE_MS),
-      )
+      .filter((one) => one.since > start && lengthOf(one) >= TOLERANCE_MS && !isReported(one))
+      .filter((one) => !accepts('unwatchedGap', isAdmitted(one) || isNearKill(one)))
+      .filter((one) => !accepts('invisibleGap', !isShownInTime(one)))
+      .filter((one) => !accepts('shortGap', lengthOf(one) < shortest + TOLERANCE_MS))
     const invented = items.filter(
       (item: Stored) => item.seconds * 1000 > TOLERANCE_MS && !this.#seen.some((one) => isSame(one, item)),
     )

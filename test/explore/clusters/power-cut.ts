@@ -100,6 +100,7 @@ export class PowerCut implements NodeFault {
     if (this.#isOver) return
     const { api, clock } = this.#context
     const { forSeconds } = this.#cut
+    this.#context.course.faulty.add(name)
     this.#annotate(name, { [NODE_ANNOTATIONS.power]: 'off', [POWER_CUT]: 'true' })
     clock.setTimer(api.leases.renewedAt(name) + LEASE_MS - clock.now(), () => this.#markUnreachable())
     if (forSeconds !== undefined) clock.setTimer(forSeconds * 1000, () => this.mend())

@@ -137,7 +137,7 @@ export async function runCommand(world: World, scenario: Scenario, trace?: Trace
       break
     }
     observer.ended(result)
-    for (const message of outages.untruths(result)) verdicts.push({ kind: 'Untruth', message })
+    for (const message of outages.untruths(result, observer.accepts)) verdicts.push({ kind: 'Untruth', message })
     if (result.phase === 'Succeeded') break
   }
   return verdicts

@@ -23,11 +23,12 @@ import { seededRandom } from '../../support/fixtures/seeded-random.ts'
 import { startActivity } from './activity.ts'
 import { FakeApiServer, hasLostPower, isReady, type Stored } from './api-server.ts'
 import { liftScriptTimeouts, SERVICE_CHECK } from './bad-signal.ts'
+import type { Uses } from './exemptions.ts'
 import { bindZonalVolume, startCloudAutoscaler } from './full-nodes.ts'
 import { Observer, type Verdict } from './observer.ts'
 import { Outages } from './outages.ts'
 import { runCommand } from './run-command.ts'
-import { type App, appsOf, autoscales, type Scenario, soakTimeOf } from './scenario.ts'
+import { type App, appsOf, autoscales, forcesDrains, type Scenario, soakTimeOf } from './scenario.ts'
 import { Silence } from './silence.ts'
 import { DATABASES, Tenants } from './tenants.ts'
 import { chosenWorkers, isReplaced, profileOf } from './ways.ts'
@@ -63,7 +64,7 @@ function renderCluster(scenario: Scenario): object {
       ...(ingredients.some(({ dead }) => dead) && { repair: { unreadyWorkers: 'CountInGroup' } }),
       ...(ingredients.some(({ hook }) => hook) && { hooks: [{ name: 'check', when: 'AfterNode', image: 'check' }] }),
       ...(ingredients.some(({ degradesPods }) => degradesPods) && { healthChecks: [SERVICE_CHECK] }),
-      ...(autoscales(scenario) && { drain: { makeRoom: {} } }),
+      drain: { ...(autoscales(scenario) && { makeRoom: {} }), ...(forcesDrains(scenario) && { onTimeout: 'Force' }) },
       ...(soakTime && { pace: { soakTime } }),
     },
   })
@@ -90,7 +91,7 @@ export function startOperator(
     if (type?.plural === DATABASES.plural && !scenario.readsOwners)
       throw new KubeError('Forbidden', 'databases is forbidden', { status: 403 })
   })
-  const client = silence.around(direct)
+  const client = silence.around(api.reportingDeletions(direct))
   const caches = createCaches({ client, namespace, clock, log })
   const clientOf = ({ metadata }: Stored) => others[metadata.name]?.client()
   const runCheckCommand: AsyncCheck = async (...call) => await commands?.answer?.(...call)
@@ -251,7 +252,8 @@ async function startWorld(world: Required<World>) {
       const undone = observer.undone()
       if (check) observer.foresaw(check, result)
       observer.ended(status(), frozen)
-      for (const message of outages.untruths(status())) observer.verdicts.push({ kind: 'Untruth', message })
+      for (const message of outages.untruths(status(), observer.accepts))
+        observer.verdicts.push({ kind: 'Untruth', message })
       return { ...result, undone }
     },
   }
@@ -291,10 +293,9 @@ export async function inWorld<T>(
   }
 }
 
-export function runScenario(scenario: Scenario, trace?: Trace): Promise<Verdict[]> {
+/** The uses of the observer's exemptions are added to `uses`. */
+export function runScenario(scenario: Scenario, trace?: Trace, uses: Uses = {}): Promise<Verdict[]> {
   const { repeats, mends } = scenario
-  if (profileOf(scenario).driver === 'run')
-    return inWorld(scenario, (world) => runCommand(world, scenario, trace), trace)
   const run = async ({ clock, check, operate, tenants, observer, verdicts }: MessyWorld): Promise<Verdict[]> => {
     for (let repeat = 0; repeat <= repeats && verdicts.length === 0; repeat++) {
       if (repeat > 0 && repeat === repeats && mends) {
@@ -306,7 +307,11 @@ export function runScenario(scenario: Scenario, trace?: Trace): Promise<Verdict[
     }
     return verdicts
   }
-  return inWorld(scenario, run, trace)
+  const act = (world: MessyWorld): Promise<Verdict[]> => {
+    world.observer.uses = uses
+    return profileOf(scenario).driver === 'run' ? runCommand(world, scenario, trace) : run(world)
+  }
+  return inWorld(scenario, act, trace)
 }
 
 function traceChange({ type, object, old }: Stored, say: (text: string) => void): void {

@@ -57,6 +57,8 @@ export interface Closure {
   readonly by: 'NoSchedule' | 'NoExecute' | 'NetworkUnavailable' | 'DiskPressure' | 'Cordon'
   /** The node opens again after this time, which must cost no failure. Without it, the node stays closed until somebody mends it. */
   readonly forSeconds?: number
+  /** Staying nodes close once the first drain is over, and not at the first cordon. */
+  readonly isLate?: boolean
 }
 
 /** The first target that is in service loses power. */
@@ -71,6 +73,8 @@ export interface PowerLoss {
 export interface Degradation {
   /** Names the app whose pods are affected. Without it, all pods but daemons are. */
   readonly only?: string
+  /** How long such a pod serves well at first. */
+  readonly afterSeconds?: number
 }
 
 export interface Ingredient {
@@ -90,6 +94,8 @@ export interface Ingredient {
   readonly degradesPods?: Degradation
   /** An autoscaler adds nodes and removes its empty ones, and Kobe makes room through it. */
   readonly autoscales?: true
+  /** Sets the cluster's `drain.onTimeout` to `Force`. */
+  readonly forces?: true
   /** Sets the cluster's `pace.soakTime`. */
   readonly soakTime?: string
   /** A restarted kubelet renews its Lease for this long before it posts its status. */
@@ -397,9 +403,20 @@ export function generateScenario(seed: number): Scenario {
   }
   const whole = scenario.operation === 'retirement' ? asRetirement(dice, scenario, isReplaced(fate)) : scenario
   // A node that is down, cordoned or crowded would leave the pods that fill the cluster without a place from the start.
-  const mayBeFull = !fault && !['priorities', 'autoscaler', 'dead', 'cordoned'].some((name) => names.has(name))
-  return mayBeFull && random() < 0.6 ? { ...whole, ingredients: [...whole.ingredients, FULL_NODES] } : whole
+  const mayBeFull = !['priorities', 'autoscaler', 'dead', 'cordoned'].some((name) => names.has(name))
+  const full = mayBeFull && random() < (fault ? 0.3 : 0.6) ? [FULL_NODES] : []
+  // A forced drain skips the trial, which is what the faults of the targets test.
+  const force: Ingredient[] = driver === 'operator' && !fault && random() < 0.4 ? [{ name: 'force', forces: true }] : []
+  const own = whole.ingredients.map((one) => (one.name === fault && random() < 0.5 ? delayed(one) : one))
+  return { ...whole, ingredients: [...own, ...full, ...force] }
 }
+
+/** Returns the fault in the form that shows late: after a drain's last eviction, or near the end of a soak. */
+const delayed = ({ closesNodes, degradesPods, ...fault }: Ingredient): Ingredient => ({
+  ...fault,
+  ...(closesNodes && { closesNodes: { ...closesNodes, isLate: true } }),
+  ...(degradesPods && { degradesPods: { ...degradesPods, afterSeconds: 45 } }),
+})
 
 /** The scenarios that are one step simpler. */
 export const simplerThan = (scenario: Scenario): Scenario[] => [
@@ -412,6 +429,8 @@ export const simplerThan = (scenario: Scenario): Scenario[] => [
 export const appsOf = ({ ingredients }: Scenario): App[] => ingredients.flatMap(({ apps = [] }) => apps)
 
 export const autoscales = ({ ingredients }: Scenario): boolean => ingredients.some((one) => one.autoscales)
+
+export const forcesDrains = ({ ingredients }: Scenario): boolean => ingredients.some(({ forces }) => forces)
 
 export const soakTimeOf = ({ ingredients }: Scenario): string | undefined =>
   ingredients.find(({ soakTime }) => soakTime)?.soakTime

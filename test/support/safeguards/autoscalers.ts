@@ -23,8 +23,11 @@ const sized = (cpu: string, homes: readonly number[], pod: object = {}): Partial
   script: { 'ready-delay': '8s' },
 })
 
-/** One full worker stays, because no operation takes the last one. */
-const FULL = { bystanders: 1, staying: 0, settings: { makeRoom: true, soak: '5s' } }
+/** One full worker stays, because no operation takes the last one. The empty workers of a widened hazard must give no room. */
+const FULL = {
+  ...{ bystanders: 1, staying: 0, settings: { makeRoom: true, soak: '5s' } },
+  closesCompanions: true,
+}
 
 /** It removes only its own nodes, unless the options say otherwise. */
 const autoscale = (cell: Cell, options: Partial<AutoscalerOptions> = {}): Autoscaler =>
@@ -51,6 +54,10 @@ function expectRoomFirst(cell: Cell): void {
 
 /** Without surge, a rotation takes the machine before there is room, whatever the settings. */
 const getsRoom = ({ fate, addsMachines }: Traits): boolean => !addsMachines || fate === 'replacedAfter'
+
+/** The replacement of an empty worker is room too. */
+const bringsRoom = ({ fate, addsMachines, isWide }: Traits): boolean =>
+  addsMachines === true || (isWide === true && fate === 'replacedBefore')
 
 const PAIR = [
   deployment('web', 2, sized('1800m', [1, 1])),
@@ -138,10 +145,10 @@ export const AUTOSCALERS = {
     begin(cell) {
       expectRoomFirst(cell)
       autoscale(cell, { pools: [] })
-      cell.onEviction(() => cell.way.addsMachines || cell.harm('a pod was evicted although no room came'))
+      cell.onEviction(() => bringsRoom(cell.way) || cell.harm('a pod was evicted although no room came'))
     },
-    expects: ({ addsMachines }) =>
-      addsMachines
+    expects: (way) =>
+      bringsRoom(way)
         ? { ends: 'succeeds' }
         : {
             ends: 'stops',

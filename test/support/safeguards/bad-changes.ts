@@ -2,7 +2,7 @@
 
 import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { SUSPECTED_BY } from '../../explore/clusters/bad-change.ts'
+import { SUSPECTED_BY } from '../../explore/clusters/course.ts'
 import { scripted } from '../../explore/clusters/tenants.ts'
 import { appOf, type Cell } from './cell.ts'
 import { COST_OF_BAD_CHANGE, daemonSet, deployment, type Expectation, type Hazard, type Traits } from './hazard.ts'
@@ -10,7 +10,7 @@ import { COST_OF_BAD_CHANGE, daemonSet, deployment, type Expectation, type Hazar
 const WEB = deployment('web', 2)
 
 const stopsInTime = ({ fate }: Traits, ...names: RegExp[]): Expectation => ({
-  ...{ ends: 'stops', costs: COST_OF_BAD_CHANGE[fate], keeps: { web: 1 } },
+  ...{ ends: 'stops', costs: COST_OF_BAD_CHANGE[fate], countsEmptyWorkers: true, keeps: { web: 1 } },
   names,
 })
 
@@ -135,7 +135,7 @@ export const BAD_CHANGES = {
     expects: (way) => ({
       ...stopsInTime(way, /suspect/i),
       costs: COST_OF_BAD_CHANGE[way.fate] + 1,
-      keeps: { web: way.fate === 'returns' ? 3 : 2 },
+      keeps: { web: way.fate === 'returns' && !way.isWide ? 3 : 2 },
     }),
   },
   'a start-first pod would crash': {
@@ -212,6 +212,21 @@ export const BAD_CHANGES = {
       onVictim(cell)
     },
   },
+  "a later workload's check fails now and then": {
+    ...ONE_VICTIM,
+    chosen: 3,
+    apps: [WEB, deployment('api', 2), deployment('shop', 3, { homes: [3, 3, 3] })],
+    begin(cell) {
+      let since = Number.POSITIVE_INFINITY
+      // It fails for six seconds in every fifteen, and has just recovered when the pod's own soak of 20 seconds ends.
+      const passes = (): boolean => !isOnTarget(cell, 'shop') || (cell.clock.now() - since) % 15_000 < 9_000
+      cell.check = { role: 'Service', passes }
+      onVictim(cell, () => {
+        since = Math.min(since, cell.clock.now())
+      })
+    },
+    expects: (way) => ({ ...ONE_VICTIM.expects(way), costs: COST_OF_BAD_CHANGE[way.fate] + 1, givesBack: false }),
+  },
   'a workload crashes after others have passed': {
     ...ONE_VICTIM,
     chosen: 3,
@@ -239,7 +254,7 @@ export const BAD_CHANGES = {
       const fail = (pod: unknown): void => cell.script(pod, { 'never-ready': 'true' })
       cell.onPodOnTarget((pod) => appOf(pod) === 'agent' && fail(pod))
       cell.onTarget((name) => {
-        if (cell.chosen.includes(name)) for (const pod of cell.pods('agent')) if (pod.spec.nodeName === name) fail(pod)
+        if (cell.taken.includes(name)) for (const pod of cell.pods('agent')) if (pod.spec.nodeName === name) fail(pod)
       })
     },
     // Nothing changes on a staying node, so its DaemonSet pod goes on running.

@@ -107,9 +107,12 @@ export class Cell {
     this.#store(name, { ...this.machines().get(name)!, state, since: this.clock.now() })
   }
 
-  launch(name: string, change: object = NEW_IMAGE): void {
+  launch(name: string, change: object = NEW_IMAGE, zone?: string): void {
     const settings = { ...this.machines().values().next().value?.settings, ...change }
-    this.#store(name, newRecord({ name, type: 'worker', group: 'workers', settings }, this.clock.now()))
+    this.#store(
+      name,
+      newRecord({ name, type: 'worker', group: 'workers', settings, ...(zone && { zone }) }, this.clock.now()),
+    )
   }
 
   patchNode(name: string, patch: object): void {

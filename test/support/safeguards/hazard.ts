@@ -22,6 +22,10 @@ export interface Traits {
   readonly isOperator?: boolean
   /** Whether the machines either all go or all stay. */
   readonly isAllOrNothing?: boolean
+  /** Whether it takes the bystanders too. */
+  readonly takesEveryNode?: boolean
+  /** Whether the hazard is widened, so that an empty worker has had its turn before the chosen ones. */
+  readonly isWide?: boolean
 }
 
 export interface Expectation {
@@ -29,6 +33,8 @@ export interface Expectation {
   readonly ends: 'succeeds' | 'stops' | 'either'
   /** The most workers that may be restarted, upgraded, terminated or called deletable. */
   readonly costs?: number
+  /** Whether `costs` is about a bad change, and so includes the empty workers of a widened hazard that get that change. */
+  readonly countsEmptyWorkers?: boolean
   /** Workers that must not go down. */
   readonly spares?: readonly string[]
   /** Workers that must have been emptied although the operation stops. */
@@ -82,6 +88,8 @@ export interface Hazard {
   readonly namesNodes?: boolean
   /** Empty workers that the operation takes too, so that several nodes are in progress. `widened` sets them. */
   readonly companions?: readonly string[]
+  /** Whether those have a taint that no pod tolerates. */
+  readonly closesCompanions?: boolean
   readonly apps: readonly Workload[]
   readonly settings?: Settings
   /** Runs before the apps are installed. */

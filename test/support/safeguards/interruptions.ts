@@ -36,13 +36,8 @@ const keepsFirstWorker = (...names: RegExp[]): Expectation => ({
 
 /** Another worker is not Ready for this time, which pauses the drain. No pod may then go without an eviction. */
 function pauseFor(cell: Cell, seconds: number): void {
-  const evicted = new Set<string>()
   const setReady = (isReady: boolean): void => cell.script(cell.node('worker-3'), { 'never-ready': String(!isReady) })
-  cell.onEviction(({ metadata }) => evicted.add(metadata.uid))
-  cell.api.listeners.push(({ object: { kind, metadata, spec } }) => {
-    if (kind === 'Pod' && spec.nodeName === 'worker-1' && metadata.deletionTimestamp && !evicted.has(metadata.uid))
-      cell.harm('a pod was deleted although its eviction was never tried')
-  })
+  cell.onEnd(() => cell.api.forced.size > 0 && cell.harm('a pod was deleted although its eviction was never tried'))
   duringDrain(cell, () => {
     setReady(false)
     cell.clock.setTimer(seconds * 1000, () => setReady(true))
@@ -67,7 +62,8 @@ export const INTERRUPTIONS = {
       const until = formatTimestamp(cell.clock.now() + 3_600_000)
       const owner = JSON.stringify({ cluster: 'other/prod', uid: 'other', operation: 'rival', until })
       const marks = { [Annotation.rolloutOwner]: owner, [Annotation.rolloutBootId]: 'boot' }
-      duringDrain(cell, () => annotate(cell, 'worker-3', marks))
+      const idle = (): string => cell.api.all(NODES).find(({ spec }) => !spec.unschedulable).metadata.name
+      duringDrain(cell, () => annotate(cell, idle(), marks))
     },
     expects: () => keepsFirstWorker(/operation rival/),
   },

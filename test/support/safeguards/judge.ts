@@ -77,18 +77,24 @@ export class Judge {
   }
 
   /** Where the targets exist before a machine goes, an empty worker has no pod with which Kobe could try them. */
-  #isFree = (name: string): boolean =>
-    this.#cell.companions.includes(name) && ['replacedAfter', 'removed'].includes(this.#cell.way.fate)
+  #isFree(name: string): boolean {
+    const { companions, way } = this.#cell
+    const counts = this.#expected.countsEmptyWorkers && ['returns', 'replacedBefore'].includes(way.fate)
+    return companions.includes(name) && !counts
+  }
 
   #standstills(ending: Ending): string[] {
-    const { api, targets } = this.#cell
+    const { api, targets, wentDown } = this.#cell
     const { ends, givesBack, empties = [] } = this.#expected
     if (!ENDED.includes(ending.phase)) return ['the operation does not end']
     if (hasSucceeded(ending)) return []
     if (ends === 'succeeds') return ['the operation stopped without need']
     const cordoned = api
       .all(NODES)
-      .filter(({ metadata, spec }) => givesBack && spec.unschedulable && !targets.has(metadata.name))
+      .filter(
+        ({ metadata, spec }) =>
+          givesBack && spec.unschedulable && !targets.has(metadata.name) && !wentDown.includes(metadata.name),
+      )
     const hasPods = (name: string): boolean => api.all(PODS).some(({ spec }) => spec.nodeName === name)
     return [
       ...cordoned.map(({ metadata }) => `${metadata.name} was not given back, and stays cordoned`),

@@ -70,9 +70,10 @@ export const LOAD_BALANCERS = {
       exposeLocally(cell, 'web')
       cell.patchNode('worker-2', { metadata: { labels: { [EXCLUDED]: 'true' } }, spec: { unschedulable: true } })
     },
-    expects: () => ({
+    // If the excluded worker is drained first, its pod becomes reachable elsewhere.
+    expects: ({ isWide, takesEveryNode }) => ({
       ends: 'succeeds',
-      reports: [/Without a pod in its load balancer: Service default\/web for \d+/],
+      reports: isWide && takesEveryNode ? [] : [/Without a pod in its load balancer: Service default\/web for \d+/],
     }),
   },
   'local traffic has one daemon': {

@@ -36,6 +36,8 @@ export const MACHINES = {
     begin: loseFirstWorker,
     expects(way) {
       if (leavesMachine(way)) return IS_NOT_EMPTY
+      // A cluster with a dead node refuses to scale down by sound ones.
+      if (way.isAllOrNothing && way.isWide) return { ends: 'stops', costs: 0, names: [IS_UNREACHABLE] }
       return way.endsMachine ? { ends: 'succeeds' } : { ends: 'either', names: [IS_UNREACHABLE] }
     },
   },

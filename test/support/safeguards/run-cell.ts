@@ -31,8 +31,10 @@ async function install(cell: Cell, hazard: Hazard): Promise<void> {
     const home = homes.get(appOf(pod))?.shift()
     if (home !== undefined) pod.spec.nodeName = home
   })
-  for (const name of cell.companions) cell.launch(name, {})
+  for (const [index, name] of cell.companions.entries()) cell.launch(name, {}, 'abc'[index])
   while (!cell.companions.every((name) => isReady(cell.node(name) ?? { metadata: {} }))) await clock.advance(1_000)
+  for (const name of hazard.closesCompanions ? cell.companions : [])
+    cell.taint(name, { key: 'example.com/spare', effect: 'NoSchedule' })
   hazard.prepare?.(cell)
   tenants.install()
   for (const ms of SETTLING_MS) await (ms > 1_000 ? clock.skip(ms) : clock.advance(ms))
@@ -52,11 +54,12 @@ export function runCell(hazard: Hazard, way: Way, trace?: Trace): Promise<CellRe
     scenario,
     async (world) => {
       world.api.patch(CONFIG_MAPS, MACHINES, { metadata: { annotations: { [CLOUD_ANNOTATIONS.startTime]: '2s' } } })
-      const cell = new Cell(world, hazard, way, trace)
+      const traits = { ...way, isWide: hazard.companions !== undefined }
+      const cell = new Cell(world, hazard, traits, trace)
       Object.assign(world.log, { warn: (_fields: object, message: string) => cell.warnings.add(message) })
       await install(cell, hazard)
       await hazard.begin?.(cell)
-      const judge = new Judge(cell, hazard.apps, hazard.expects(way))
+      const judge = new Judge(cell, hazard.apps, hazard.expects(traits))
       const actions = recordActions(cell)
       const ending = await way.run(world, cell, hazard)
       return {

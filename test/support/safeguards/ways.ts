@@ -187,6 +187,7 @@ export const WAYS = {
   },
   upgrade: {
     ...RETURNS,
+    takesEveryNode: true,
     isOperator: true,
     hasControlNodes: true,
     run: byOperator(() => ({ type: 'Upgrade', version: 'v1.36.9' })),
