@@ -1065,6 +1065,7 @@ const ADVICE_BY_REASON = {
 	HostFull: "make room on the host, or allow a longer wait",
 	Quarantined: "release the quarantined members, which `kobe quarantine list` shows",
 	QuotaReached: "release one of your leases, or allow a longer wait",
+	TeamLimit: "wait for your team's other leases, or have the pool's maxLeasedPerTeam raised",
 	NotAllowed: "ask an administrator to check your AccessPolicy"
 };
 const adviceAfterTimeout = ({ reason = "" }) => ADVICE_BY_REASON[reason] ?? "allow a longer wait, or enlarge the pool";

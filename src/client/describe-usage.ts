@@ -43,6 +43,7 @@ export function usageFigures(usage: PoolUsage): (readonly [name: string, value: 
 
 const OTHER_CAUSES: Readonly<Record<string, string>> = {
   QuotaReached: 'maxConcurrentLeases of an AccessPolicy',
+  TeamLimit: 'spec.maxLeasedPerTeam',
   Backoff: 'Members that failed to start',
   HostFull: 'A full host',
   Quarantined: 'Quarantined members',

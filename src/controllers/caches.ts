@@ -38,4 +38,6 @@ export interface ControllerCaches {
   readonly operations: Informer<NodeOperation>
   /** The ConfigMaps that request a node rotation or a freeze. */
   readonly triggers: Informer<ConfigMap>
+  /** The ConfigMaps that stand for the places of teams under a pool's `maxLeasedPerTeam`. */
+  readonly places: Informer<ConfigMap>
 }

@@ -72,20 +72,25 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
       indexes: { [BY_CLUSTER]: ({ spec }) => [spec.clusterRef.name] },
     }),
     triggers: createInformer(client, CONFIG_MAPS, { ...common, labelSelector: Label.trigger }),
+    places: createInformer(client, CONFIG_MAPS, { ...common, labelSelector: Label.teamPlace }),
   }
 }
 
 /**
- * Returns the caches that must sync before the operator serves. Triggers are optional, because an older Role may not
- * allow listing those ConfigMaps, and pools must still be served then.
+ * Returns the caches that must sync before the operator serves. The ConfigMaps are optional, because an older Role
+ * may not allow listing them, and pools must still be served then. A place that the cache lacks still cannot be taken twice.
  */
-export const requiredCaches = ({ triggers: _, ...required }: ControllerCaches): Record<string, Informer<KubeObject>> =>
-  required
+export const requiredCaches = ({
+  triggers: _,
+  places: _places,
+  ...required
+}: ControllerCaches): Record<string, Informer<KubeObject>> => required
 
 /** Starts all caches. Resolves when the required ones have synced, or on abort. */
 export async function startCaches(caches: ControllerCaches, signal: AbortSignal): Promise<void> {
   const required = Promise.all(Object.values(requiredCaches(caches)).map((informer) => informer.start(signal)))
-  await Promise.race([required, caches.triggers.start(signal).then(() => required)])
+  const optional = Promise.all([caches.triggers.start(signal), caches.places.start(signal)])
+  await Promise.race([required, optional.then(() => required)])
 }
 
 /** Returns a message that lists the caches that have not synced, or undefined if all have. */

@@ -174,6 +174,12 @@ const RuleSchema = object('Permissions for the matching requesters.', {
     'Patterns of pool names. A pool with `workloads: containers` must be named without a wildcard.',
     name('`*`, `prefix*` or a name.'),
   ),
+  team: optional(
+    name(
+      "The team of the requester, in which `{claim}` stands for the value of that claim, as in `identity`. Teams take turns in a pool's queue, and each has the pool's `maxLeasedPerTeam`. Rules of several policies may name the same team. Default: each identity is a team of its own.",
+    ),
+  ),
+  priority: optional(count("The queue priority of the requester's leases; higher goes first. Default: 50.")),
   maxTtl: duration('Maximum lease duration, including extensions.'),
   maxConcurrentLeases: count('Maximum active leases per requester.'),
   maxExtensions: defaulted(count('How many times a lease may be extended.'), 2),

@@ -46,6 +46,11 @@ const RequesterSchema = object('Who requests the cluster.', {
     },
   ),
   identity: name("The requester's identity, which determines quota and ownership.", { maxLength: 1024 }),
+  team: optional(
+    name("The requester's team, if its AccessPolicy rule names one. Otherwise the identity is a team of its own.", {
+      maxLength: 1024,
+    }),
+  ),
   claims: optional(
     list(
       "The requester's token claims, kept so that Kobe can match them again after the AccessPolicy changes. Omit this field if you create the lease with kubectl.",

@@ -44,6 +44,17 @@ const PoolSpecSchema = object('Desired state of the pool.', {
     ),
   ),
   ttl: defaulted(duration('Default lease duration.'), '2h'),
+  maxTtl: optional(
+    duration(
+      "Maximum lease duration, including extensions. If the requester's AccessPolicy allows less, that applies. Default: no limit.",
+    ),
+  ),
+  maxLeasedPerTeam: optional(
+    count(
+      'Maximum number of clusters that one team holds at a time. Further requests of that team wait in the queue. Default: no limit.',
+      { minimum: 1 },
+    ),
+  ),
   // The default spells out `type`, because the API server checks it against the block's CEL rules before it applies nested defaults.
   backend: defaulted(BackendSchema, { type: 'k3s' }),
   // IMPORTANT: changing this default version affects existing pools. If a pool's manifest omits `cluster`, all of its

@@ -41,6 +41,8 @@ export const Label = {
   alias: `${GROUP}/alias`,
   /** The first 32 hex digits of the idempotency key's hash, on a ClusterLease that was requested with such a key. */
   idempotencyKey: `${GROUP}/idempotency-key`,
+  /** The name of the pool, on the ConfigMaps that stand for the places of a team under its `maxLeasedPerTeam`. */
+  teamPlace: `${GROUP}/team-place`,
   /** The label that makes a ConfigMap a request to replace nodes (`rotate`) or to stop node operations (`freeze`). */
   trigger: `${GROUP}/trigger`,
   /** The name of a ManagedCluster's fleet. Automatic mode updates the clusters of one fleet in successive waves. */

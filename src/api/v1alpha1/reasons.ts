@@ -259,6 +259,8 @@ export const Reason = {
   NotAllowed: 'NotAllowed',
   /** The requester has reached its lease limit. */
   QuotaReached: 'QuotaReached',
+  /** Other leases of the requester's team hold, or are next to get, all the clusters that the pool's `maxLeasedPerTeam` allows. */
+  TeamLimit: 'TeamLimit',
   /** The host has no room for another member. */
   HostFull: 'HostFull',
   /** The lease needs an up-to-date member, but all free members are outdated. `minReadyDuringUpgrade` keeps Kobe from replacing them yet. */

@@ -21,15 +21,25 @@ export function printLeases(
   const hasJobs = leases.some(({ job }) => job !== undefined)
   const job = (...cells: string[]) => (hasJobs ? cells : [])
   const url = (cell: string) => (leases.some((lease) => lease.url !== undefined) ? [cell] : [])
+  const hasTeams = leases.some(({ team }) => team !== undefined)
+  const team = (cell: string) => (hasTeams ? [cell] : [])
   const rows = leases.map((lease) => [
     ...leaseRow(lease),
+    ...team(lease.team ?? '-'),
     ...owner(lease.requester ?? '-', lease.policy ?? '-'),
     ...(wide ? wideCells(lease) : []),
     ...job(lease.job?.name ?? '-', lease.job?.url ?? '-'),
     ...url(lease.url ?? '-'),
   ])
   output.table(
-    [...HEADER, ...owner('REQUESTER', 'POLICY'), ...(wide ? WIDE_HEADER : []), ...job('JOB', 'RUN'), ...url('URL')],
+    [
+      ...HEADER,
+      ...team('TEAM'),
+      ...owner('REQUESTER', 'POLICY'),
+      ...(wide ? WIDE_HEADER : []),
+      ...job('JOB', 'RUN'),
+      ...url('URL'),
+    ],
     rows,
   )
   const troubled = leases.filter((lease) => lease.ready === false || wasTakenAway(lease))
@@ -41,8 +51,9 @@ function leaseRow(lease: LeaseSummary): readonly string[] {
   return [lease.id, lease.profile, phaseText(lease), lease.cluster_name ?? '-', leftText(lease), lease.alias ?? '-']
 }
 
-function phaseText({ phase, queue_position, ready, kept_at }: LeaseSummary): string {
-  if (phase === 'Pending' && queue_position) return `Pending (#${queue_position})`
+function phaseText({ phase, queue_position, ready, kept_at, reason }: LeaseSummary): string {
+  const limit = reason === 'TeamLimit' ? ', team limit' : ''
+  if (phase === 'Pending' && queue_position) return `Pending (#${queue_position}${limit})`
   if (ready === false) return `${phase} (not ready)`
   return phase === 'Bound' && kept_at ? 'Bound (kept)' : phase
 }

@@ -56,6 +56,10 @@ export interface Operations {
        */
       profile: string
       /**
+       * The requester's team, if its AccessPolicy rule names one.
+       */
+      team?: string
+      /**
        * Id of the lease that this one is a fork of.
        */
       from?: string
@@ -215,6 +219,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * The requester's team, if its AccessPolicy rule names one.
+       */
+      team?: string
       /**
        * Id of the lease that this one is a fork of.
        */
@@ -379,6 +387,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * The requester's team, if its AccessPolicy rule names one.
+       */
+      team?: string
       /**
        * Id of the lease that this one is a fork of.
        */
@@ -837,6 +849,8 @@ export interface Operations {
           | 'AddFinalizer'
           | 'RemoveFinalizer'
           | 'ProbeCandidate'
+          | 'TakePlace'
+          | 'LeavePlace'
           | 'RecordIntent'
           | 'ReserveInstance'
           | 'CreateConnectToken'
@@ -935,6 +949,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * The requester's team, if its AccessPolicy rule names one.
+       */
+      team?: string
       /**
        * Id of the lease that this one is a fork of.
        */
@@ -2310,6 +2328,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * The requester's team, if its AccessPolicy rule names one.
+       */
+      team?: string
       /**
        * Id of the lease that this one is a fork of.
        */
@@ -13185,6 +13207,10 @@ export interface Operations {
          * The alias, if there is one.
          */
         alias?: string
+        /**
+         * The holder's team, if its AccessPolicy rule names one.
+         */
+        team?: string
         /**
          * Id of the lease that it was forked from.
          */

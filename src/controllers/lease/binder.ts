@@ -12,7 +12,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { once } from '../../base/once.ts'
 import { leaseGrant } from '../../core/access/lease-grant.ts'
-import { ownerOf } from '../../core/access/owner.ts'
+import { ownerOf, teamOf } from '../../core/access/owner.ts'
 import { rootPoolsIn } from '../../core/access/rule.ts'
 import { takenBy } from '../../core/instance/holder.ts'
 import { accepts, type Candidate, chosenBy, isFree, isReservedFor, toCandidate } from '../../core/lease/candidates.ts'
@@ -22,6 +22,7 @@ import { isQueued } from '../../core/lease/queue.ts'
 import { failedProbeUntil, type QueueView, viewQueue } from '../../core/lease/queue-view.ts'
 import { BY_INSTANCE, BY_LEASE, BY_POOL, type ControllerDeps } from '../deps.ts'
 import { FreeMembers } from './free-members.ts'
+import { TeamPlaces } from './team-places.ts'
 
 /** Index of Pending leases by pool. */
 export const PENDING = 'pending'
@@ -51,12 +52,13 @@ interface Assignment {
 }
 
 export class Binder {
-  /** When each requester was last assigned a member, in epoch milliseconds. */
+  /** When each requester and team was last assigned a member, in epoch milliseconds. */
   readonly lastServed = new LRUCache<string, number>({ maxSize: MAX_REQUESTERS, sizeCalculation: () => 1 })
   /** Called for each lease that is assigned a member. */
   onAssumed: (lease: ClusterLease) => void = () => undefined
   /** Called for each lease whose assigned member is withdrawn before it was bound. */
   onWithdrawn: (lease: ClusterLease) => void = () => undefined
+  readonly teams: TeamPlaces
   readonly #deps: Deps
   /** The member that has been chosen for each lease but is not bound yet, by lease UID. */
   readonly #assumed = new Map<string, Assumption>()
@@ -70,6 +72,10 @@ export class Binder {
     leases.addIndex(PENDING, (lease) => (isPending(lease) ? [lease.spec.poolRef] : []))
     leases.addIndex(ACTIVE, (lease) => (isActive(lease) || lease.status?.phase === 'Bound' ? [ownerOf(lease)] : []))
     this.#free = new FreeMembers(instances)
+    this.teams = new TeamPlaces(deps.caches, {
+      hasMember: (lease) => this.#hasMember(lease),
+      isAssumed: (lease) => this.assumedFor(lease) !== undefined,
+    })
   }
 
   /**
@@ -94,6 +100,7 @@ export class Binder {
     return {
       memberFor: (other) => (other === uid && member && isFree(member) ? member : undefined),
       position: (other) => assignment().waiting.position(other),
+      isOverTeamLimit: (other) => assignment().waiting.isOverTeamLimit(other),
       members: () => assignment().waiting.members(),
       retryAt,
     }
@@ -108,7 +115,10 @@ export class Binder {
     const instances = once(() => caches.instances.byIndex(BY_POOL, name))
     const view = (leases: readonly ClusterLease[], candidates: Iterable<Candidate>): QueueView => {
       const input = { pool, pending: leases, candidates, probes, lastServed: this.lastServed }
-      return viewQueue({ ...input, instances, allowance: this.#allowance() }, clock.now())
+      return viewQueue(
+        { ...input, instances, allowance: this.#allowance(), teamRoom: this.teams.room(pool) },
+        clock.now(),
+      )
     }
     const free = pool && queued.length > 0 && crdGuard.problem() === undefined ? this.#free.of(pool) : []
     const matched = free.length > 0 ? view(queued, this.#offered(free, pending)) : undefined
@@ -164,7 +174,7 @@ export class Binder {
   #assume(lease: ClusterLease, member: ClusterInstance | undefined): boolean {
     if (member === undefined) return false
     this.#assumed.set(lease.metadata.uid, { member, isWriting: false })
-    this.lastServed.set(ownerOf(lease), this.#deps.clock.now())
+    for (const party of [ownerOf(lease), teamOf(lease)]) this.lastServed.set(party, this.#deps.clock.now())
     this.onAssumed(lease)
     return true
   }
@@ -180,7 +190,12 @@ export class Binder {
     const pool = caches.pools.get(lease.metadata.namespace, lease.spec.poolRef)
     const candidate = pool && toCandidate(pool, member)
     if (candidate === undefined || !accepts(lease, candidate) || this.#isTaken(candidate)) return false
-    return failedProbeUntil(probes, candidate.uid, clock.now()) === undefined && this.#grantOf(lease).kind !== 'refused'
+    return failedProbeUntil(probes, candidate.uid, clock.now()) === undefined && this.#mayBeServed(lease)
+  }
+
+  #mayBeServed(lease: ClusterLease): boolean {
+    const team = this.teams.standing(lease)
+    return (team === undefined || team.vacancy !== undefined) && this.#grantOf(lease).kind !== 'refused'
   }
 
   /**
@@ -215,7 +230,11 @@ export class Binder {
 
   /** Reports whether a lease has left the queue: it is not Pending, or a member has been chosen or reserved for it. */
   #holdsMember(lease: ClusterLease): boolean {
-    if (!isPending(lease) || lease.status?.binding !== undefined || this.assumedFor(lease)) return true
+    return this.assumedFor(lease) !== undefined || this.#hasMember(lease)
+  }
+
+  #hasMember(lease: ClusterLease): boolean {
+    if (!isPending(lease) || lease.status?.binding !== undefined) return true
     return this.#deps.caches.instances.byIndex(BY_LEASE, lease.metadata.uid).some((one) => isReservedFor(one, lease))
   }
 

@@ -30,6 +30,7 @@ import type { Captures } from './diagnostics/captures.ts'
 import { auditReceipt, countReceipt } from './lease-audit.ts'
 import { probeCandidates } from './probe-candidates.ts'
 import type { QueueStatusThrottle } from './queue-status-throttle.ts'
+import { createPlace, deletePlace } from './team-places.ts'
 
 interface LeasePass {
   readonly deps: ControllerDeps
@@ -100,6 +101,11 @@ async function act(pass: LeasePass, action: LeaseAction): Promise<boolean> {
       return true
     case 'ProbeCandidate':
       await probeCandidates(pass, chosenMember(observed, action))
+      return true
+    case 'TakePlace':
+      return await createPlace(deps, action.place)
+    case 'LeavePlace':
+      await deletePlace(deps, action.place)
       return true
     case 'RecordIntent':
       return ignoreLostRace(() => recordIntent(pass, action))

@@ -4,7 +4,7 @@
  * unknown.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
-import { ownerOf } from '../../core/access/owner.ts'
+import { ownerOf, teamOf } from '../../core/access/owner.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
 import { Binder } from './binder.ts'
@@ -20,8 +20,9 @@ export async function inspectLease(
   const binder = new Binder(deps)
   for (const other of deps.caches.leases.byIndex(BY_POOL, lease.spec.poolRef)) {
     const at = parseTimestamp(other.status?.boundAt)
-    const owner = ownerOf(other)
-    if (at !== undefined) binder.lastServed.set(owner, Math.max(at, binder.lastServed.get(owner) ?? 0))
+    if (at === undefined) continue
+    for (const party of [ownerOf(other), teamOf(other)])
+      binder.lastServed.set(party, Math.max(at, binder.lastServed.get(party) ?? 0))
   }
   return await observeLease(deps, { binder }, lease)
 }

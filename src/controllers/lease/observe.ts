@@ -70,6 +70,8 @@ export async function observeLease(
     refusal,
     policy,
     quota,
+    team: binder.teams.standing(lease),
+    places: binder.teams.of(lease),
   }
 }
 

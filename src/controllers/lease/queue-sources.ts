@@ -1,11 +1,14 @@
 /** Runs the binder when a change can give a queued lease a member, and reconciles the other queued leases a little later. */
+import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { Label } from '../../api/v1alpha1/labels.ts'
 import { ownerOf } from '../../core/access/owner.ts'
 import { candidateInputs, isFree } from '../../core/lease/candidates.ts'
 import { isPending, phaseOf } from '../../core/lease/lease-state.ts'
 import { isQueued } from '../../core/lease/queue.ts'
+import { takerOf } from '../../core/lease/team-limit.ts'
 import type { Change } from '../../kube/cache/informer.ts'
 import type { Controller } from '../../kube/controller/controller.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -65,7 +68,19 @@ export function createQueueSources(
     if (type === 'DELETED' || !isPending(object)) binder.forget(object)
     if (type === 'DELETED') freed(object)
     else if (old === undefined) binder.invalidate(object.spec.poolRef)
-    else if (phaseOf(old) !== phaseOf(object) || isQueued(old) !== isQueued(object)) moved(object)
+    else modified(old, object)
+  }
+  const modified = (before: ClusterLease, lease: ClusterLease): void => {
+    if (phaseOf(before) !== phaseOf(lease) || isQueued(before) !== isQueued(lease)) moved(lease)
+    else if (before.spec.priority !== lease.spec.priority) wakePoolOf(lease)
+    // A lease that has just joined the queue may have gone ahead of others, whose positions are then too good.
+    else if (!before.status?.queuePosition && lease.status?.queuePosition) refreshLater(lease.spec.poolRef)
+  }
+  const placeChanged = ({ type, object }: Change<ConfigMap>): void => {
+    const { namespace, labels } = object.metadata
+    const taker = caches.leases.get(namespace, takerOf(object)?.name ?? '')
+    if (taker === undefined || type === 'DELETED') wake(namespace, labels?.[Label.teamPlace] ?? '')
+    else controller.enqueue(objectKey(taker))
   }
   // When a lease becomes Bound, no member is freed. The other leases then only need their position and wait reason refreshed.
   const moved = (lease: ClusterLease): void =>
@@ -84,6 +99,7 @@ export function createQueueSources(
   binder.onWithdrawn = freed
   return [
     caches.leases.on(leaseChanged),
+    caches.places.on(placeChanged),
     caches.instances.on(({ object, old }) => {
       const pool = object.spec.poolRef?.name
       if (pool !== undefined && isFree(object) && !(old && isFree(old))) wake(object.metadata.namespace, pool)

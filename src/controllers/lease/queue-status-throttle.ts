@@ -15,6 +15,7 @@ export interface QueueStatusThrottle {
 
 /** Leases up to this position are never throttled. */
 const FIRST = 3
+const FAR_BACK = 100
 const PER_PLACE_MS = 100
 const MAX_DELAY_MS = 30_000
 
@@ -39,10 +40,11 @@ const pauseOf = (position: number): number =>
   position <= FIRST ? 0 : Math.min(MAX_DELAY_MS, (position - FIRST) * PER_PLACE_MS)
 
 /**
- * Reports whether a lease stays queued at the same or a better position. Only such updates are throttled; a worse
- * position is written at once.
+ * Reports whether an update may be throttled. A worse position is written at once, except far back in the queue, where
+ * every request that joins further ahead would otherwise cause hundreds of writes.
  */
 function isMinorUpdate(lease: ClusterLease, planned: LeaseStatus): boolean {
   const waits = isQueued(lease) && planned.phase === 'Pending' && planned.binding === undefined
-  return waits && planned.queuePosition <= (lease.status?.queuePosition ?? 0)
+  const recorded = lease.status?.queuePosition ?? 0
+  return waits && (planned.queuePosition <= recorded || recorded > FAR_BACK)
 }

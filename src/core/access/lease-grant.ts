@@ -9,9 +9,12 @@
  */
 import type { AccessPolicy, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterLease, Requester, RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { splitType } from './owner.ts'
 import { applyRule, firstRule, type GivesRoot, maxTtlMs, mayUsePool } from './rule.ts'
+import { longestLifeMs } from './ttl.ts'
 
 /** How long a lease may live. */
 export interface LeasePolicy {
@@ -44,10 +47,9 @@ export function leaseGrant(lease: ClusterLease, findPolicy: PolicyFinder, givesR
 
 const refuse = (message: string): LeaseGrant => ({ kind: 'refused', message })
 
-export const leasePolicyOf = (rule: AccessRule): LeasePolicy => ({
-  maxTtlMs: maxTtlMs(rule),
-  maxExtensions: rule.maxExtensions,
-})
+/** Returns the limits of a rule, shortened by the `maxTtl` of the lease's pool if that is given. */
+export const leasePolicyOf = (rule: AccessRule, pool?: ClusterPool): LeasePolicy =>
+  omitUndefined({ maxTtlMs: longestLifeMs(pool, maxTtlMs(rule)), maxExtensions: rule.maxExtensions })
 
 const grantOf = (rule: AccessRule): LeaseGrant => ({
   kind: 'granted',

@@ -10,6 +10,18 @@ export const ownerKey = ({ type, identity }: Pick<Requester, 'type' | 'identity'
 
 export const ownerOf = ({ spec }: ClusterLease): string => ownerKey(spec.requester)
 
+/**
+ * Returns the same key for the same team. A named team spans policies, so that its people and its CI jobs share one
+ * limit. Its key begins with a slash, so that no identity can pass for it.
+ */
+export const teamKey = (requester: Pick<Requester, 'type' | 'identity' | 'team'>): string =>
+  requester.team === undefined ? ownerKey(requester) : `/${requester.team}`
+
+export const teamOf = ({ spec }: ClusterLease): string => teamKey(spec.requester)
+
+/** Returns the name of a lease's team as people read it. */
+export const teamNameOf = ({ spec: { requester } }: ClusterLease): string => requester.team ?? requester.identity
+
 /** Splits a `requester.type`, which is `<policy>` or `<policy>:<matched claim value>`. A policy's name never contains a colon. */
 export function splitType(type: string): { readonly policyName: string; readonly value?: string } {
   const colon = type.indexOf(':')

@@ -1,8 +1,9 @@
 /** Derives the principal (the caller's identity and rule) from a verified credential and its AccessPolicy. */
 
-import type { AccessPolicy, AccessPolicySpec } from '../../api/v1alpha1/access-policy.ts'
+import type { AccessPolicy, AccessPolicySpec, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { MAX_CLAIM_LENGTH, MAX_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
-import { isIdentityWhole, isSingle, lackedByIdentity, renderIdentity, valueAt } from './identity.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isSingle, lackedByIdentity, renderIdentity, valueAt } from './identity.ts'
 import { isOpenRule } from './public-issuers.ts'
 import { type AppliedRule, applyRule, conditionsOf, firstRule, type GivesRoot } from './rule.ts'
 
@@ -26,7 +27,7 @@ export const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
 
 /**
  * Returns the principal for a credential, or undefined if no rule matches. For a method in `MANY_HOLDERS`, it also
- * returns undefined if the credential lacks a claim of the identity template.
+ * returns undefined if the credential lacks a claim that the identity or the team is built from.
  */
 export function principalOf(
   { policy, method, claims }: VerifiedCredential,
@@ -35,19 +36,27 @@ export function principalOf(
   const holds = ({ claim, value }: RequesterClaim) => valuesOf(claims, claim).includes(value)
   const rule = firstRule(policy, holds)
   const template = policy.spec.identity
-  if (rule === undefined || (MANY_HOLDERS.has(method) && !isIdentityWhole(template, claims))) return undefined
+  if (rule === undefined || (MANY_HOLDERS.has(method) && lackedBy(policy, rule, claims).length > 0)) return undefined
   const policyName = policy.metadata.name
   const type = rule.match?.value === undefined ? policyName : `${policyName}:${rule.match.value}`
   const decisive = conditionsOf(rule).flatMap((accepted) => accepted.find(holds) ?? [])
   const asked = [...decisive, ...policy.spec.rules.flatMap(conditionsOf).flat()]
-  return {
+  return omitUndefined({
     policyName,
     rule: applyRule(rule, policyName, givesRoot),
     type,
     identity: renderIdentity(template, claims),
+    team: renderIdentity(rule.team ?? '', claims) || undefined,
     claims: claimsToKeep(asked, claims),
-  }
+  })
 }
+
+/** Returns the claims that the policy's identity or the rule's team is built from, and that the credential lacks. */
+const lackedBy = (
+  { spec }: AccessPolicy,
+  rule: AccessRule | undefined,
+  claims: VerifiedCredential['claims'],
+): string[] => [...lackedByIdentity(spec.identity, claims), ...lackedByIdentity(rule?.team ?? '', claims)]
 
 const MAX_VALUES_LENGTH = 80
 
@@ -63,7 +72,10 @@ export function whyNoPrincipal({ policy, claims }: VerifiedCredential): string {
   const [unmet = []] = closed
     .map((rule) => conditionsOf(rule).filter((accepted) => !accepted.some(holds)))
     .sort((left, right) => left.length - right.length)
-  const names = new Set([...unmet.flat().map(({ claim }) => claim), ...lackedByIdentity(policy.spec.identity, claims)])
+  const names = new Set([
+    ...unmet.flat().map(({ claim }) => claim),
+    ...lackedBy(policy, firstRule(policy, holds), claims),
+  ])
   return [...names].map((name) => describeClaim(claims, name)).join('; ') || 'the policy grants nothing'
 }
 
@@ -75,7 +87,8 @@ function describeClaim(claims: VerifiedCredential['claims'], name: string): stri
 }
 
 /** Returns the `spec.requester` of the principal's leases. `leaseGrant` uses it to find the rule again. */
-export const requesterOf = ({ type, identity, claims = [] }: Principal): Requester => ({ type, identity, claims })
+export const requesterOf = ({ type, identity, team, claims = [] }: Principal): Requester =>
+  omitUndefined({ type, identity, team, claims })
 
 /** Returns a claim's values as strings. A claim may be a single value or a list, such as `groups`. */
 function valuesOf(claims: VerifiedCredential['claims'], claim: string): string[] {

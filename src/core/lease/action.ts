@@ -6,15 +6,21 @@
  * The new plan resumes or abandons a half-written binding.
  */
 
+import type { ConfigMap } from '../../api/builtin/core.ts'
+import type { Draft } from '../../api/resource.ts'
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 
 export type LeaseAction =
-  /** Adds Kobe's finalizer to a lease that needs work after its end. It is always the only action. */
+  /** Adds Kobe's finalizer to a lease that needs work after its end. The next plan does the rest. */
   | { readonly kind: 'AddFinalizer' }
   | { readonly kind: 'RemoveFinalizer' }
   /** Checks a member's health before it is handed out. The result is stored in `probes`, and the planner runs again at once. */
   | { readonly kind: 'ProbeCandidate'; readonly name: string; readonly uid: string }
+  /** Takes one of the team's places under `maxLeasedPerTeam`. It loses a race if another lease has taken that place. */
+  | { readonly kind: 'TakePlace'; readonly place: Draft<ConfigMap> }
+  /** Deletes a place, provided that it is unchanged, so that another lease of the team can take it. */
+  | { readonly kind: 'LeavePlace'; readonly place: ConfigMap }
   /**
    * Writes `status.binding` on the lease, provided that the lease is unchanged. From then on every reconcile, even
    * after a crash, finishes or undoes this binding.

@@ -9,6 +9,7 @@ import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { ownerKey, ownerOf } from '../access/owner.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 import { isOver, phaseOf } from './lease-state.ts'
+import { describeTeamLimit } from './team-limit.ts'
 
 type ForkRequest = Pick<ClusterLease['spec'], 'from' | 'requester' | 'poolRef' | 'cleanupMode'>
 
@@ -30,6 +31,10 @@ export function whyNoFork(request: ForkRequest, source: ClusterLease | undefined
     ? 'it has cleanup mode VerifiedDestroy, so a copy of its data needs that mode too (--verified)'
     : undefined
 }
+
+/** A fork does not wait for its team's limit, because its source cannot be released before the copy is taken. */
+export const whyTeamCannotFork = (team: string, limit: number): string =>
+  `${describeTeamLimit(team, limit)}, and has them all; release one first`
 
 export const whyBackendCannotFork = (backend: Backend): string =>
   runsContainers(backend)

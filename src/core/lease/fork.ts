@@ -4,8 +4,9 @@
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { teamNameOf } from '../access/owner.ts'
 import { isOfEarlierTemplate } from './current-template.ts'
-import { whyBackendCannotFork, whyNoFork } from './fork-rules.ts'
+import { whyBackendCannotFork, whyNoFork, whyTeamCannotFork } from './fork-rules.ts'
 import { waitingStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
@@ -26,7 +27,7 @@ export function refuseFork(observed: LeaseObserved, now: number): LeaseStep | un
   const { lease, pool, source, supportsFork } = observed
   if (lease.spec.from === undefined) return undefined
   const unsupported = pool !== undefined && !supportsFork ? whyBackendCannotFork(pool.spec.backend) : undefined
-  const why = whyNoFork(lease.spec, source) ?? unsupported ?? whyStale(observed)
+  const why = whyNoFork(lease.spec, source) ?? unsupported ?? whyStale(observed) ?? whyTeamIsFull(observed)
   return why === undefined ? undefined : refuse(observed, why, now)
 }
 
@@ -38,6 +39,11 @@ function whyStale({ lease, pool, source, instances }: LeaseObserved): string | u
   const member = instances.find(({ metadata }) => metadata.uid === source?.status?.binding?.instance.uid)
   const isStale = !lease.spec.allowStale && pool && member && isOfEarlierTemplate(pool, member.status?.specHash)
   return isStale ? 'its cluster was built from an earlier template, and the request is for a fresh one' : undefined
+}
+
+function whyTeamIsFull({ lease, pool, team }: LeaseObserved): string | undefined {
+  const limit = pool?.spec.maxLeasedPerTeam
+  return limit !== undefined && team?.isFull ? whyTeamCannotFork(teamNameOf(lease), limit) : undefined
 }
 
 export const sourceCheckAt = ({ lease }: LeaseObserved, now: number): number | undefined =>

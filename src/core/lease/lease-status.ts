@@ -137,7 +137,7 @@ export function releasedStatus(lease: ClusterLease, now: number): LeaseStatus {
   return endedStatus(lease, LeasePhase.Released, cause, now)
 }
 
-/** Returns the TTL, `min(requested or pool TTL, policy maxTtl)`. `unreadable` is true if the requested TTL could not be parsed. */
+/** Returns the TTL, the requested or else the pool's, within the `maxTtl` of policy and pool. `unreadable` is true if the requested TTL could not be parsed. */
 export function ttlOf({ lease, pool, policy }: Pick<LeaseObserved, 'lease' | 'pool' | 'policy'>): {
   readonly ttlMs: number
   readonly unreadable: boolean

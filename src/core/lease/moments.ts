@@ -3,6 +3,7 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { plural } from '../../base/plural.ts'
+import { longestLifeMs } from '../access/ttl.ts'
 import { isAcknowledged, isOwedReceipt } from '../cleanup/receipt.ts'
 import { diagnosticsDue } from './diagnostics.ts'
 import { idleDeadline } from './idle.ts'
@@ -64,12 +65,13 @@ function ofPending(observed: LeaseObserved): LeaseMoment[] {
 }
 
 function ofBound(observed: LeaseObserved): LeaseMoment[] {
-  const { lease, policy, refusal } = observed
+  const { lease, pool, policy, refusal } = observed
   const { boundAt, extensionsCount } = leaseStatusOf(lease)
   const most = refusal === undefined ? (policy?.maxExtensions ?? DEFAULT_MAX_EXTENSIONS) : 0
   const left = Math.max(0, most - extensionsCount)
   const start = parseTimestamp(boundAt)
-  const latest = start === undefined || policy?.maxTtlMs === undefined ? undefined : start + policy.maxTtlMs
+  const longestMs = longestLifeMs(pool, policy?.maxTtlMs)
+  const latest = start === undefined || longestMs === undefined ? undefined : start + longestMs
   const extensions = left === 0 ? 'it cannot be extended any more' : `it can be extended ${plural(left, 'more time')}`
   return [
     ...moment('Expires', expiryOf(observed), `the lease expires; ${extensions}`),

@@ -1,4 +1,5 @@
 /** The input of `planLease`. */
+import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
@@ -7,6 +8,7 @@ import type { Inspection } from '../cleanup/inspection.ts'
 import type { CaptureState } from './diagnostics.ts'
 import type { LastServed } from './queue.ts'
 import type { LastProbe, QueueView } from './queue-view.ts'
+import type { TeamStanding } from './team-limit.ts'
 
 /**
  * The instance that the lease's `status.binding` names, matched by UID. The cached instance is trusted if it has this
@@ -44,7 +46,7 @@ export interface LeaseObserved {
   /** The latest health probe of each member, keyed by instance UID. */
   readonly probes: ReadonlyMap<string, LastProbe>
   /**
-   * When each requester (`ownerOf`) was last given a member of this pool, in epoch milliseconds. It is only a hint for the queue order, and
+   * When each requester and team was last given a member, in epoch milliseconds. It is only a hint for the queue order, and
    * an unknown requester counts as never served.
    */
   readonly lastServed: LastServed
@@ -69,6 +71,10 @@ export interface LeaseObserved {
    * (`cap`). It is absent if all of the requester's active leases fit within the quota.
    */
   readonly quota?: { readonly held: number; readonly cap: number } | undefined
+  /** The standing of the requester's team. It is set only for a Pending lease that needs a place and has none. */
+  readonly team?: TeamStanding | undefined
+  /** The places that this lease has taken under a pool's `maxLeasedPerTeam`. */
+  readonly places?: readonly ConfigMap[]
   readonly connectTokenExists: boolean
   /**
    * The time at which this process last saw activity on the lease or began watching it, in epoch milliseconds. If it is

@@ -24,6 +24,7 @@ import type { LeaseObserved } from './observed.ts'
 import { positionToRecord } from './queue.ts'
 import { PROBE_FRESH_MS, type QueueView, viewQueue } from './queue-view.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
+import { takePlace } from './team-limit.ts'
 import { awaitInventory, beginVerifiedBinding, refuseIneligible } from './verified.ts'
 import { waitReason } from './wait-reason.ts'
 
@@ -143,6 +144,19 @@ function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
   const binding = pool && chosen && bindingOf(lease, pool, chosen, bindingId)
   if (chosen === undefined || binding === undefined) return wait(observed, queue, notes, now)
   if (!isFresh(observed, chosen, now)) return { actions: [probeOf(chosen)], notes }
+  return bind(observed, { chosen, binding, notes }, now)
+}
+
+interface Choice {
+  readonly chosen: ClusterInstance
+  readonly binding: LeaseBinding
+  readonly notes: readonly Note[]
+}
+
+function bind(observed: LeaseObserved, { chosen, binding, notes }: Choice, now: number): LeaseStep {
+  const { lease } = observed
+  const place = takePlace(observed)
+  if (place.length > 0) return { actions: place, notes }
   if (wantsProof(lease)) return { ...beginVerifiedBinding(lease, binding), notes }
   // If the lease still has a binding to a member that it lost, that binding is replaced first. Otherwise the new member
   // would be recycled, because its binding would not match the lease's.
@@ -151,8 +165,10 @@ function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
   return { ...step, notes: [...notes, ...(step.notes ?? [])] }
 }
 
-const mayHave = ({ refusal, quota }: LeaseObserved): boolean =>
-  refusal === undefined && (quota === undefined || quota.held < quota.cap)
+const mayHave = ({ refusal, quota, team }: LeaseObserved): boolean =>
+  refusal === undefined &&
+  (quota === undefined || quota.held < quota.cap) &&
+  (team === undefined || team.vacancy !== undefined)
 
 /**
  * Returns the queue in which this lease waits. The binder's shared view leaves out leases that have a `status.binding`,
@@ -222,7 +238,7 @@ function finish(observed: LeaseObserved, binding: LeaseBinding, first: readonly 
 
 function wait(observed: LeaseObserved, queue: QueueView, notes: readonly Note[], now: number): LeaseStep {
   const { lease, pool } = observed
-  const cause = waitReason(observed, queue.members, now)
+  const cause = waitReason(observed, queue, now)
   const position = positionToRecord(leaseStatusOf(lease).queuePosition, queue.position(lease.metadata.uid))
   return {
     status: waitingStatus(lease, position, cause, now),

@@ -7,7 +7,7 @@
  *   then deleted.
  *
  * A binding takes three writes: the reservation on the instance (compare-and-swap), the token Secret, and phase Bound
- * on the lease. A lease with a verified cleanup first records the intended binding in its own status. If the operator
+ * on the lease. In a pool with a limit for each team, the lease first takes a place (`team-limit.ts`). A lease with a verified cleanup first records the intended binding in its own status. If the operator
  * crashes between these writes, the next plan finishes or abandons the binding.
  */
 
@@ -26,6 +26,7 @@ import { planPending } from './pending.ts'
 import { isQueued } from './queue.ts'
 import { restoreBinding } from './restore.ts'
 import type { LeaseStep } from './step.ts'
+import { leavePlaces } from './team-limit.ts'
 import { planTerminal } from './terminal.ts'
 
 /** Returns the actions and the new status for one reconcile of a lease. `now` is in epoch milliseconds. */
@@ -33,7 +34,7 @@ export function planLease(observed: LeaseObserved, now: number): Plan<LeaseActio
   const step = stepOf(observed, now)
   const requeueAfterMs = requeueAt(now, step.wakeAt ?? [])
   return omitUndefined({
-    actions: step.actions ?? [],
+    actions: [...leavePlaces(observed), ...(step.actions ?? [])],
     notes: step.notes ?? [],
     status: acknowledged(observed.lease, step.status ?? leaseStatusOf(observed.lease)),
     requeueAfterMs,

@@ -7,9 +7,10 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { once } from '../../base/once.ts'
+import { teamOf } from '../access/owner.ts'
 import { isGolden, type Member, toMember } from '../pool/member.ts'
 import { SPEC_HASH_VERSION } from '../pool/spec-hash.ts'
-import { type Allowance, assign } from './assign.ts'
+import { assign, createTally, type Limits } from './assign.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
 import { type LastServed, queueOrder } from './queue.ts'
 
@@ -31,12 +32,14 @@ export interface QueueView {
   position(uid: string): number
   /** Returns the member that is assigned to the lease with this UID. */
   memberFor(uid: string): ClusterInstance | undefined
+  /** Reports whether the leases ahead of this one use up its team's limit. */
+  isOverTeamLimit(uid: string): boolean
   members(): readonly Member[]
   /** The times at which members that have just failed a probe may be tried again, in epoch milliseconds. The view must be rebuilt then. */
   readonly retryAt: readonly number[]
 }
 
-export interface QueueInput {
+export interface QueueInput extends Limits {
   readonly pool: ClusterPool | undefined
   /** Every Pending lease of the pool. */
   readonly pending: readonly ClusterLease[]
@@ -48,30 +51,42 @@ export interface QueueInput {
   readonly candidates?: Iterable<Candidate>
   readonly probes: ReadonlyMap<string, LastProbe>
   readonly lastServed: LastServed
-  /** Returns how many more members a lease's requester may hold. If absent, no quota applies. */
-  readonly allowance?: Allowance
 }
 
 /** Builds the view of a pool's queue. `now` is in epoch milliseconds. */
 export function viewQueue(input: QueueInput, now: number): QueueView {
   const { pool, pending, probes, lastServed } = input
-  const queue = once(() => queueOrder(pending, lastServed))
+  const parts = once(() => splitAtTeamLimit(queueOrder(pending, lastServed), input))
+  const queue = once(() => [...parts().within, ...parts().over])
+  const over = once(() => new Set(parts().over.map(({ metadata }) => metadata.uid)))
   const places = once(() => new Map(queue().map((lease, index) => [lease.metadata.uid, index + 1])))
   const retryAt: number[] = []
   const matched = once(() => {
     if (pool === undefined) return new Map<string, Candidate>()
     const candidates = input.candidates ?? candidatesOf(pool, input.instances(), input)
-    return assign(queue(), passing(candidates, { probes, now, retryAt }), input.allowance)
+    return assign(queue(), passing(candidates, { probes, now, retryAt }), input)
   })
   return {
     position: (uid) => places().get(uid) ?? 0,
     memberFor: (uid) => matched().get(uid)?.instance,
+    isOverTeamLimit: (uid) => over().has(uid),
     members: once(() => membersOf(pool, input.instances())),
     get retryAt() {
       matched()
       return retryAt
     },
   }
+}
+
+/** Separates the leases for which their team has no room. They go to the back of the queue, because they hold up nobody. */
+function splitAtTeamLimit(order: readonly ClusterLease[], { teamRoom }: Limits) {
+  const { fits, count } = createTally(teamOf, teamRoom)
+  const { within = [], over = [] } = Object.groupBy(order, (lease) => {
+    if (!fits(lease)) return 'over'
+    count(lease)
+    return 'within'
+  })
+  return { within, over }
 }
 
 /** Skips members that just failed a probe, and adds the time of their next try to `retryAt`. */

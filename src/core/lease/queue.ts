@@ -1,11 +1,12 @@
 /**
- * Orders a pool's Pending leases into its queue. Higher priority goes first. Within a priority, requesters take turns
- * with one lease each, starting with the requester that was served longest ago. Remaining ties go to the older lease.
- * At equal priority, a requester that asks for 500 members therefore delays another by at most one member per round.
+ * Orders a pool's Pending leases into its queue. Higher priority goes first. Within a priority, teams take turns with one
+ * lease each, starting with the team that was served longest ago. A team's identities share its turns in the same way.
+ * Remaining ties go to the older lease. At equal priority, a team that asks for 500 members therefore delays another by
+ * at most one member per round, however many identities it has.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
-import { ownerOf } from '../access/owner.ts'
+import { ownerOf, teamOf } from '../access/owner.ts'
 import { phaseOf } from './lease-state.ts'
 
 /** Whether the lease waits for a member and has not chosen one. */
@@ -14,47 +15,51 @@ export const isQueued = (lease: ClusterLease): boolean =>
   lease.status?.binding === undefined &&
   lease.metadata.deletionTimestamp === undefined
 
-/** When each requester was last given a member, in epoch milliseconds. */
+/** When each requester (`ownerOf`) and each team (`teamOf`) was last given a member, in epoch milliseconds. */
 export type LastServed = Pick<ReadonlyMap<string, number>, 'get'>
 
 interface Waiting {
   readonly lease: ClusterLease
   /** The lease's `creationTimestamp`, whose fixed format can be sorted as text. */
   readonly createdAt: string
-  readonly requester: string
-  /** The lease's index among the leases with the same requester and priority, oldest first. */
-  readonly turn: number
 }
 
 export function queueOrder(pending: readonly ClusterLease[], lastServed: LastServed = new Map()): ClusterLease[] {
-  const served = (waiting: Waiting): number => lastServed.get(waiting.requester) ?? Number.NEGATIVE_INFINITY
-  const inTurn = (left: Waiting, right: Waiting): number =>
-    right.lease.spec.priority - left.lease.spec.priority ||
-    left.turn - right.turn ||
-    compare(served(left), served(right)) ||
-    byAge(left, right)
-  return withTurns(pending.filter(isQueued))
-    .sort(inTurn)
-    .map(({ lease }) => lease)
-}
-
-function withTurns(leases: readonly ClusterLease[]): Waiting[] {
-  const turns = new Map<string, number>()
-  const oldestFirst = leases
-    .map((lease) => ({ lease, createdAt: createdAt(lease), requester: ownerOf(lease) }))
+  const oldestFirst = pending
+    .filter(isQueued)
+    .map((lease) => ({ lease, createdAt: createdAt(lease) }))
     .sort(byAge)
-  return oldestFirst.map((waiting) => {
-    const key = `${waiting.lease.spec.priority}\n${waiting.requester}`
-    const turn = turns.get(key) ?? 0
-    turns.set(key, turn + 1)
-    return { ...waiting, turn }
-  })
+  const teams = Map.groupBy(oldestFirst, ({ lease }) => teamOf(lease))
+  const withinTeams = [...teams.values()].flatMap((team) => inTurns(team, ownerOf, lastServed))
+  return inTurns(withinTeams, teamOf, lastServed).map(({ lease }) => lease)
 }
 
-type QueueEntry = Pick<Waiting, 'lease' | 'createdAt'>
+/** Sorts leases by priority, and then so that the parties of `partyOf` take turns. Each party's leases keep their order. */
+function inTurns(
+  leases: readonly Waiting[],
+  partyOf: (lease: ClusterLease) => string,
+  lastServed: LastServed,
+): Waiting[] {
+  const turns = new Map<string, number>()
+  return leases
+    .map(({ lease, createdAt }) => {
+      const party = partyOf(lease)
+      const key = `${lease.spec.priority}\n${party}`
+      const turn = turns.get(key) ?? 0
+      turns.set(key, turn + 1)
+      return { lease, createdAt, turn, servedAt: lastServed.get(party) ?? Number.NEGATIVE_INFINITY }
+    })
+    .sort(
+      (left, right) =>
+        right.lease.spec.priority - left.lease.spec.priority ||
+        left.turn - right.turn ||
+        compare(left.servedAt, right.servedAt) ||
+        byAge(left, right),
+    )
+}
 
 /** Sorts leases oldest first. Timestamps have only whole seconds, so ties are broken by name to give every reconcile the same order. */
-const byAge = (left: QueueEntry, right: QueueEntry): number =>
+const byAge = (left: Waiting, right: Waiting): number =>
   compare(left.createdAt, right.createdAt) || compare(left.lease.metadata.name, right.lease.metadata.name)
 
 const compare = <T extends number | string>(left: T, right: T): number => (left === right ? 0 : left < right ? -1 : 1)

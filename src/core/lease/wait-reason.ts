@@ -6,6 +6,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { memoize } from '../../base/memoize.ts'
 import { plural } from '../../base/plural.ts'
+import { teamNameOf } from '../access/owner.ts'
 import { sizeFields } from '../pool/limiting-setting.ts'
 import { type Bucket, type Member, placesOf } from '../pool/member.ts'
 import { ceilingField, optionsInForce, type PoolOptions } from '../pool/resolve-options.ts'
@@ -14,18 +15,22 @@ import { acceptsStale } from './candidates.ts'
 import { pausedHash, whyNoneIsFresh } from './current-template.ts'
 import type { LeaseCause } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
+import type { QueueView } from './queue-view.ts'
+import { describeTeamLimit } from './team-limit.ts'
 
 interface WaitContext {
   readonly observed: LeaseObserved
   readonly pool: ClusterPool
   readonly options: PoolOptions
   readonly members: readonly Member[]
+  readonly queue: QueueView
   readonly now: number
 }
 
 const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   notAllowed,
   quotaReached,
+  teamLimit,
   awaitingResume,
   fallingBack,
   provisioning,
@@ -36,15 +41,15 @@ const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   atCeiling,
 ]
 
-/** Returns the reason why a queued lease waits. `members` returns the pool's members, and is called only if the pool exists. */
-export function waitReason(observed: LeaseObserved, members: () => readonly Member[], now: number): LeaseCause {
+/** Returns the reason why a queued lease waits. */
+export function waitReason(observed: LeaseObserved, queue: QueueView, now: number): LeaseCause {
   const { pool, lease } = observed
   if (pool === undefined)
     return {
       reason: Reason.PoolNotFound,
       message: `there is no pool ${lease.spec.poolRef} in namespace ${lease.metadata.namespace}`,
     }
-  const context = { observed, pool, options: optionsInForce(pool), members: members(), now }
+  const context = { observed, pool, options: optionsInForce(pool), members: queue.members(), queue, now }
   for (const rule of RULES) {
     const cause = rule(context)
     if (cause !== undefined) return cause
@@ -69,6 +74,15 @@ function quotaReached({ observed }: WaitContext): LeaseCause | undefined {
   return {
     reason: Reason.QuotaReached,
     message: `the requester has reached its limit of ${quota.cap} ${quota.cap === 1 ? 'lease' : 'leases'}`,
+  }
+}
+
+function teamLimit({ observed: { lease }, pool, queue }: WaitContext): LeaseCause | undefined {
+  const limit = pool.spec.maxLeasedPerTeam
+  if (limit === undefined || !queue.isOverTeamLimit(lease.metadata.uid)) return undefined
+  return {
+    reason: Reason.TeamLimit,
+    message: `${describeTeamLimit(teamNameOf(lease), limit)}, and its other leases have them or come first`,
   }
 }
 

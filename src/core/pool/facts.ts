@@ -47,6 +47,8 @@ export interface PoolFacts {
    */
   readonly named: ReadonlySet<string>
   /** The number of waiting leases that have neither chosen nor reserved a member. */
+  readonly queueLength: number
+  /** The number of those leases that need a member. It leaves out the ones for which their team has no room. */
   readonly queueDepth: number
   /** The creation failures of members of the current template. */
   readonly failures: FailureAccount

@@ -7,6 +7,7 @@ import { heldBy, leaseUidOf } from '../instance/holder.ts'
 import { whyUnmanaged } from '../instance/unmanaged.ts'
 import { chosenBy } from '../lease/candidates.ts'
 import { phaseOf } from '../lease/lease-state.ts'
+import { teamDemand } from '../lease/team-limit.ts'
 import type { PoolFacts } from './facts.ts'
 import { accountFailures } from './failures.ts'
 import { gatherFallback, markFallback } from './fallback.ts'
@@ -45,6 +46,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   const waiting = leases.filter(isWaiting)
   const chosen = chosenBy(waiting)
   const reserving = new Set(waiting.length === 0 ? [] : instances.filter(isLeased).map(leaseUidOf))
+  const queued = waiting.filter(({ metadata, status }) => !status?.binding && !reserving.has(metadata.uid))
   const { offered = [], withdrawn = [] } = Object.groupBy(members, (member) =>
     member.bucket === 'ready' && whyWithdrawn(history, member) ? 'withdrawn' : 'offered',
   )
@@ -60,7 +62,8 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     withdrawn,
     claimed: new Set(by.ready.map((member) => member.uid).filter((uid) => chosen.has(uid))),
     named: new Set(leases.flatMap((lease) => lease.status?.binding?.instance.uid ?? [])),
-    queueDepth: waiting.filter(({ metadata, status }) => !status?.binding && !reserving.has(metadata.uid)).length,
+    queueLength: queued.length,
+    queueDepth: teamDemand(pool, leases, queued),
     failures: accountFailures({ status: pool.status, members: current, options, specHash, now }),
     proof,
     history,

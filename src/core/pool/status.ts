@@ -17,7 +17,7 @@ import { type Target, targetOf } from './target.ts'
 import { driftedCount, outcomeOf, upgradeOf } from './upgrade.ts'
 
 export function poolStatus(facts: PoolFacts, planned: PartialPlan, notice: Note | undefined): PoolStatus {
-  const { observed, by, queueDepth } = facts
+  const { observed, by, queueLength } = facts
   const { pool, specHash } = observed
   const before = pool.status
   const upgrade = upgradeOf(facts, planned)
@@ -32,7 +32,7 @@ export function poolStatus(facts: PoolFacts, planned: PartialPlan, notice: Note 
     recycling: by.recycling.length,
     unhealthy: by.unhealthy.length,
     quarantined: by.quarantined.length,
-    queueDepth,
+    queueDepth: queueLength,
     warmTarget: target.total,
     schedule: facts.schedule,
     overriddenSize: overriddenSize(pool),

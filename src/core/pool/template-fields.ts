@@ -33,6 +33,8 @@ const EFFECTS = {
   schedule: 'neither',
   maxConcurrentCreates: 'neither',
   ttl: 'neither',
+  maxTtl: 'neither',
+  maxLeasedPerTeam: 'neither',
   queueTimeout: 'neither',
   creatingTimeout: 'neither',
   cleanupTimeout: 'neither',

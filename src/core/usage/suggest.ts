@@ -42,6 +42,8 @@ const CEILING_HEADROOM = 1.25
 const ASSUMED_HOLD_SECONDS = 600
 const UNLIMITED = { ceiling: Number.POSITIVE_INFINITY, maxConcurrentCreates: Number.POSITIVE_INFINITY }
 
+const NOT_FOR_MEMBERS: ReadonlySet<unknown> = new Set([Reason.QuotaReached, Reason.NotAllowed, Reason.TeamLimit])
+
 /** Converts a usage record into the input of a replay. It returns undefined if no member has become Ready. */
 export function demandOf(record: UsageRecord, now: number): Demand | undefined {
   const { members, leases, since } = record
@@ -50,8 +52,8 @@ export function demandOf(record: UsageRecord, now: number): Demand | undefined {
   const usual = held.length === 0 ? ASSUMED_HOLD_SECONDS : percentile(held, 0.5)
   const jobs = leases.flatMap((lease) => {
     const { createdAt, boundAt, endedAt = now + usual, cause } = lease
-    // A lease that waited because of its AccessPolicy was not waiting for the pool, so it counts as arriving when it was bound.
-    const at = cause === Reason.QuotaReached || cause === Reason.NotAllowed ? boundAt : createdAt
+    // A lease that waited because of its AccessPolicy or its team was not waiting for a member, so it counts as arriving when it was bound.
+    const at = NOT_FOR_MEMBERS.has(cause) ? boundAt : createdAt
     if (at === undefined || (boundAt === undefined && waitOf(lease, now) <= AT_ONCE_SECONDS)) return []
     return { at, seconds: boundAt === undefined ? usual : endedAt - boundAt }
   })

@@ -11,6 +11,8 @@ const LEASE_PLAN_ACTIONS = [
   'AddFinalizer',
   'RemoveFinalizer',
   'ProbeCandidate',
+  'TakePlace',
+  'LeavePlace',
   'RecordIntent',
   'ReserveInstance',
   'CreateConnectToken',

@@ -66,6 +66,10 @@ function actionView(action: LeaseAction): ActionView {
       return { kind, message: 'cleanup is done: remove the finalizer' }
     case 'ProbeCandidate':
       return { kind, cluster: action.name, message: 'probe the cluster before handing it out' }
+    case 'TakePlace':
+      return { kind, message: "take one of the team's places under the pool's maxLeasedPerTeam" }
+    case 'LeavePlace':
+      return { kind, message: 'give a place back to the team' }
     case 'RecordIntent':
       return { kind, cluster: action.binding.instance.name, message: 'record the chosen cluster on the lease' }
     case 'ReserveInstance':

@@ -21,7 +21,9 @@ export const CreateLeaseBody = object(
       ),
     ),
     ttl: nullable(
-      text("Lease duration once bound, such as `30m`. Default: the pool's `ttl`. Capped by the policy's `maxTtl`."),
+      text(
+        "Lease duration once bound, such as `30m`. Default: the pool's `ttl`. Capped by the `maxTtl` of the policy and of the pool.",
+      ),
     ),
     alias: nullable(text('An alias (a DNS label), unique among your active leases.')),
     metadata: nullable(
@@ -75,6 +77,7 @@ const summaryFields = {
   id: text('Id of the lease.'),
   phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),
   profile: text('Name of the pool.'),
+  team: optional(text("The requester's team, if its AccessPolicy rule names one.")),
   from: optional(text('Id of the lease that this one is a fork of.')),
   cluster_name: optional(text('Name of the cluster, once bound.')),
   url: optional(text("While Bound: where the cluster's Ingresses are served, if its pool gives it a name.")),

@@ -16,6 +16,7 @@ export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waiting
     id: lease.metadata.name,
     phase: phaseOf(lease),
     profile: spec.poolRef,
+    team: spec.requester.team,
     from: spec.from?.name,
     cluster_name: status?.clusterName,
     url: status?.url,

@@ -53,6 +53,7 @@ const LeaseItem = object('One lease.', {
   job: optional(JobView),
   holder: text('Identity of the requester.'),
   alias: optional(text('The alias, if there is one.')),
+  team: optional(text("The holder's team, if its AccessPolicy rule names one.")),
   from: optional(text('Id of the lease that it was forked from.')),
   verified: optional(flag('Its cleanup mode is `VerifiedDestroy`.')),
   member: optional(text('Name of the cluster, once bound.')),

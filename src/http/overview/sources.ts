@@ -182,6 +182,7 @@ function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: Cluste
     name: metadata.name,
     pool: spec.poolRef,
     phase: phaseOf(lease),
+    team: spec.requester.team,
     job: jobOf(lease),
     holder: spec.requester.identity,
     alias: spec.alias,

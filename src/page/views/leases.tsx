@@ -49,6 +49,7 @@ function Sections({ leases, mayLease }: { leases: readonly Lease[]; mayLease: bo
     lease.alias,
     lease.pool,
     lease.holder,
+    lease.team,
     lease.job?.name,
     stateOf(lease),
   ]).toSorted((a, b) => Number(b.own) - Number(a.own) || Date.parse(b.createdAt ?? '') - Date.parse(a.createdAt ?? ''))
@@ -82,6 +83,7 @@ function Row({ lease }: { lease: Lease }) {
         </div>
         <p class="muted">
           <a href={`#/pools/${lease.pool}`}>{lease.pool}</a>
+          {lease.team && ` · team ${lease.team}`}
           {lease.alias && ` · ${lease.name}`}
           {lease.from && ` · fork of ${lease.from}`}
           {lease.job && ' · '}

@@ -25,11 +25,13 @@ const LASTING_MS = 8_760 * 3_600_000
 
 const policiesOf = ({ objects }: World): readonly AccessPolicy[] => ofKind(objects, 'accesspolicies')
 
+const teamOf = ({ config }: World) => (config.teamLimit === undefined ? {} : { team: 'shop' })
+
 function requestOf(world: World, ask: Ask): LeaseRequest {
   const [rule] = policiesOf(world).find(({ metadata }) => metadata.name === ask.by)?.spec.rules ?? []
   if (rule === undefined) throw new TypeError(`${ask.by} has no policy`)
   return {
-    principal: { identity: ask.by, type: ask.by, policyName: ask.by, rule },
+    principal: { identity: ask.by, type: ask.by, policyName: ask.by, rule, ...teamOf(world) },
     pool: 'ci-small',
     ttlMs: world.config.expires === true ? TTL_MS : LASTING_MS,
     cleanupMode: 'Standard',
@@ -110,7 +112,7 @@ function direct(world: World, { by, idles, priority = 50 }: Ask): World {
     spec: {
       poolRef: 'ci-small',
       ttl: world.config.expires === true ? '10m' : '8760h',
-      requester: { type: by, identity: by },
+      requester: { type: by, identity: by, ...teamOf(world) },
       priority,
       cleanupMode: 'Standard',
       allowStale: true,

@@ -35,7 +35,7 @@ export interface Budget {
   readonly slow: number
 }
 
-export type LagKind = 'clusterleases' | 'clusterinstances' | 'secrets'
+export type LagKind = 'clusterleases' | 'clusterinstances' | 'secrets' | 'configmaps'
 
 export interface WorldConfig {
   readonly name: string
@@ -47,6 +47,8 @@ export interface WorldConfig {
   readonly asks: readonly Ask[]
   /** `maxConcurrentLeases` of each person's policy. Default 9. */
   readonly caps?: Partial<Record<Person, number>>
+  /** The pool's `maxLeasedPerTeam`. With it, both people are one team. */
+  readonly teamLimit?: number
   /** `maxExtensions` of the policies. Default 1. */
   readonly maxExtensions?: number
   readonly budget: Partial<Budget>

@@ -113,7 +113,8 @@ function encodeMember(world: World, ranks: Ranks, instance: ClusterInstance): st
 }
 
 function encodeRecord(world: World, ranks: Ranks, { metadata, data }: ConfigMap): string {
-  return `${metadata.name?.slice(-4)}${encodeEntries(world, ranks, data?.['admitted'])}`
+  const taker = ranks.get(metadata.ownerReferences?.[0]?.uid ?? '') ?? ''
+  return `${metadata.name?.slice(-4)}${taker}${encodeEntries(world, ranks, data?.['admitted'])}`
 }
 
 interface Entry {
@@ -151,7 +152,9 @@ function encodeLag(world: World, ranks: Ranks, seen: Objects, kind: string): str
     .map((object) => {
       const rank = ranks.get(object.metadata.uid ?? '') ?? '-'
       const present = world.objects.get(keyOf(kind, object.metadata.name ?? ''))
-      if (present?.metadata.resourceVersion === object.metadata.resourceVersion) return `${rank}=`
+      if (present?.metadata.resourceVersion === object.metadata.resourceVersion)
+        return `${kind === 'configmaps' ? object.metadata.name.slice(-4) : rank}=`
+      if (kind === 'configmaps') return `c${encodeRecord(world, ranks, object as ConfigMap)}`
       if (kind === 'secrets') return `t${ranks.get(object.metadata.ownerReferences?.[0]?.uid ?? '') ?? '-'}`
       if (kind === 'clusterleases') return `${rank}${encodeLease(world, ranks, object as ClusterLease)}`
       return `${rank}${encodeMember(world, ranks, object as ClusterInstance)}`
@@ -164,7 +167,7 @@ function encodeSuspended(world: World, ranks: Ranks, { about, next, rest, fences
     ({ key, version }) =>
       `${ranks.get(key.slice(key.indexOf('/') + 1)) ?? ''}${flag(world.objects.get(key)?.metadata.resourceVersion === version)}`,
   )
-  const entries = next.plural === 'configmaps' ? (next.body as ConfigMap).data?.['admitted'] : undefined
+  const entries = next.plural === 'configmaps' ? (next.body as ConfigMap | undefined)?.data?.['admitted'] : undefined
   const record = entries === undefined ? '' : encodeEntries(world, ranks, entries)
   return `${ranks.get(about) ?? about}:${next.verb}${next.plural.slice(0, 9)}:${rest}:${holds}:${record}`
 }

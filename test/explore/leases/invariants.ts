@@ -1,5 +1,5 @@
 /**
- * The invariants of every state and write (I1 to I3, I6, I8, I11). They are written from `design/architecture.md`, on the raw objects, and share no
+ * The invariants of every state and write (I1 to I3, I6, I8, I11, I15). They are written from `design/architecture.md`, on the raw objects, and share no
  * code with the code under test. I7 is checked in settled states (`match.ts`), and I10 on every response (`calls.ts`).
  */
 import type { KubeObject } from '../../../src/api/resource.ts'
@@ -8,7 +8,7 @@ import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { momentOf } from '../pools/encode-status.ts'
 import type { Person } from './config.ts'
-import { blame, hasToken, leasesOf, membersOf, type World } from './world.ts'
+import { blame, hasToken, leasesOf, membersOf, placesOf, type World } from './world.ts'
 
 export const PEOPLE: readonly Person[] = ['ann', 'bob']
 export const capOf = ({ config }: World, person: Person): number => config.caps?.[person] ?? 9
@@ -25,7 +25,7 @@ const carries = (instance: ClusterInstance, { status }: ClusterLease): boolean =
 export function stateViolations(world: World): string[] {
   // Manual changes take a moment to be repaired. `match` checks that they are.
   const whole = (world.config.budget.hands ?? world.config.budget.downgrades) === undefined ? oneBucket(world) : []
-  return [...oneToOne(world), ...whole, ...withinCaps(world)]
+  return [...oneToOne(world), ...whole, ...withinCaps(world), ...withinTeamLimit(world)]
 }
 
 function oneToOne(world: World): string[] {
@@ -72,6 +72,23 @@ function withinCaps(world: World): string[] {
     if (alone && bound > cap) wrong.push(`I11: ${person} holds ${bound} members, at most ${cap} are allowed`)
   }
   return wrong
+}
+
+/** Returns how many clusters the one team of a world holds. A member counts as soon as it is reserved for a lease that has not ended. */
+export const heldByTeam = (world: World): number =>
+  leasesOf(world).filter(
+    (lease) =>
+      isBound(lease) ||
+      (isActive(lease) &&
+        membersOf(world).some(
+          ({ status }) => status?.phase === 'Leased' && status.leaseRef?.uid === lease.metadata.uid,
+        )),
+  ).length
+
+function withinTeamLimit(world: World): string[] {
+  const { teamLimit } = world.config
+  if (teamLimit === undefined || heldByTeam(world) <= teamLimit) return []
+  return [`I15: the team holds ${heldByTeam(world)} members, at most ${teamLimit} are allowed`]
 }
 
 const isActive = ({ metadata, status }: ClusterLease): boolean =>
@@ -170,6 +187,8 @@ export function judgeQuiet(world: World, later: World): World {
     const ended = status?.phase === 'Released' || status?.phase === 'Expired'
     const token = hasToken(world.objects, metadata.uid)
     next = blame(next, !(ended && token), `I8: ${metadata.name} has ended and its token is left`)
+    const place = placesOf(world.objects, metadata.uid).length > 0
+    next = blame(next, !(ended && place), `I15: ${metadata.name} has ended and keeps its place`)
     const overdue = status?.phase === 'Bound' && (momentOf(status.expiresAt) ?? 0) <= world.now
     next = blame(next, !overdue, `I8: ${metadata.name} is past its end and still Bound`)
   }

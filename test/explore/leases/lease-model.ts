@@ -58,7 +58,10 @@ function initial(config: WorldConfig): World {
     violations: [],
   }
   const queueTimeout = config.queueTimeout === true ? '10m' : '8760h'
-  const pool = aPool({ scaling: scaling({ minReady: config.members, maxClusters: config.members, queueTimeout }) })
+  const pool = aPool({
+    scaling: scaling({ minReady: config.members, maxClusters: config.members, queueTimeout }),
+    ...(config.teamLimit && { maxLeasedPerTeam: config.teamLimit }),
+  })
   world = create(world, CLUSTER_POOLS, { ...pool, status: { currentSpecHash: HASH_A } } as typeof pool).world
   for (const name of PEOPLE) world = create(world, ACCESS_POLICIES, policy(config, name)).world
   for (let count = 0; count < config.members; count += 1) world = newMember(world)

@@ -1,7 +1,7 @@
 /** Checks that the desired state is reached: every lease has a member or a reason, and ended leases leave nothing behind. */
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { Person } from './config.ts'
-import { capOf, isBound, isFree } from './invariants.ts'
+import { capOf, heldByTeam, isBound, isFree } from './invariants.ts'
 import { hasToken, leasesOf, membersOf, ofKind, type World } from './world.ts'
 
 export function match(world: World): 'yes' | 'excused' | { readonly missing: string } {
@@ -48,7 +48,7 @@ function leaseWrong(world: World, lease: ClusterLease): string | undefined {
   if ((status?.queuePosition ?? 0) < 1) return 'I7: a waiting lease has no place in the queue'
   const person = spec.requester.identity as Person
   const held = leasesOf(world).filter((other) => isBound(other) && other.spec.requester.identity === person).length
-  const may = held < capOf(world, person)
+  const may = held < capOf(world, person) && heldByTeam(world) < (world.config.teamLimit ?? Number.POSITIVE_INFINITY)
   return may && membersOf(world).some(isFree) ? 'I7: a lease waits although a member is free' : undefined
 }
 

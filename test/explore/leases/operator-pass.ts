@@ -3,7 +3,7 @@
  * loop are left out, because each reconcile is a separate step.
  */
 
-import { SECRETS } from '../../../src/api/builtin/core.ts'
+import { CONFIG_MAPS, SECRETS } from '../../../src/api/builtin/core.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease, LeaseStatus } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { LeaseBinding } from '../../../src/api/v1alpha1/lease-binding.ts'
@@ -36,6 +36,7 @@ import {
   type Objects,
   type Operator,
   ofKind,
+  placesOf,
   type Suspended,
   viewOf,
   type World,
@@ -124,7 +125,7 @@ interface Settled {
   readonly requeueAfterMs: number | undefined
 }
 
-/** A reconcile of a bound lease reads only that lease, its member and its token. With the same inputs, a no-op stays a no-op. */
+/** A reconcile of a bound lease reads only that lease, its member, its token and its places. With the same inputs, a no-op stays a no-op. */
 const settled = new WeakMap<ClusterLease, Settled>()
 
 function settledBefore(world: World, seen: Objects, name: string): Settled | undefined {
@@ -149,6 +150,7 @@ function inputsOf(world: World, seen: Objects, { metadata, status }: ClusterLeas
     world.objects.get(member),
     world.objects.get(own),
     hasToken(seen, metadata.uid),
+    placesOf(seen, metadata.uid).length,
   ]
 }
 
@@ -182,11 +184,18 @@ function restOf(
       ? [{ key: keyOf('clusterinstances', action.name), version: action.resourceVersion }]
       : [],
   )
+  const left = plan.actions.flatMap((action) =>
+    action.kind === 'LeavePlace'
+      ? [{ key: keyOf('configmaps', action.place.metadata.name), version: action.place.metadata.resourceVersion }]
+      : [],
+  )
+  const taken = plan.actions.map((action) => (action.kind === 'TakePlace' ? action.place.metadata.name?.at(-1) : ''))
   return {
-    rest: `${answers.length}:${kinds}:${encodeLeaseStatus(plan.status, now)}`,
+    rest: `${answers.length}:${kinds}${taken.join('')}:${encodeLeaseStatus(plan.status, now)}`,
     fences: [
       { key: keyOf('clusterleases', observed.lease.metadata.name ?? ''), version: own.metadata.resourceVersion },
       ...reserved,
+      ...left,
     ],
   }
 }
@@ -207,12 +216,12 @@ function remembered(
   return own.length === 0 ? next : { ...next, lag: { ...lag, seen: own.reduce(overlaid, lag.seen) } }
 }
 
-/** Overlays the operator's own write on the cached object. The creation or deletion of a token is remembered too. */
+/** Overlays the operator's own write on the cached object. The creation or deletion of a token or a place is remembered too. */
 function overlaid(seen: Objects, { plural, object, gone }: Session['known'][number]): Objects {
   const key = keyOf(plural, object.metadata.name ?? '')
   const cached = seen.get(key)
   const next = new Map(seen)
-  if (plural === 'secrets') {
+  if (plural === 'secrets' || plural === 'configmaps') {
     if (gone) next.delete(key)
     else next.set(key, object)
     return next
@@ -242,6 +251,7 @@ function depsOf(world: World, { client }: Session, seen: Objects, id: string): C
       pools: cacheOf(seen, CLUSTER_POOLS),
       policies: cacheOf(seen, ACCESS_POLICIES),
       secrets: cacheOf(seen, SECRETS),
+      places: cacheOf(seen, CONFIG_MAPS),
     },
     // Every member passes its probes.
     probes: new Map(members.map(({ metadata }) => [metadata.uid ?? '', { healthy: true, at: now }])),

@@ -96,6 +96,10 @@ export const hasToken = (objects: Objects, uid: string | undefined): boolean =>
     ({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false,
   )
 
+/** Returns the places that a lease has taken under its team's limit. */
+export const placesOf = (objects: Objects, uid: string): readonly KubeObject[] =>
+  ofKind(objects, 'configmaps').filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === uid)
+
 /** Returns what an operator's caches show. One kind may lag, and the others are up to date. */
 export function viewOf(world: World, { lag }: Operator): Objects {
   if (lag === undefined) return world.objects

@@ -82,10 +82,52 @@ export const SMALL_LEASE_WORLDS: readonly WorldConfig[] = [
   { name: 'lease-by-hand', members: 1, asks: [ann], budget: { deletes: 1, pauses: 1 }, faulty: ['operator'] },
   { name: 'lease-changed', members: 1, asks: [ann, bob], budget: { hands: 1, releases: 1 } },
   { name: 'lease-reset', members: 2, asks: [ann], budget: { hands: 1, releases: 1 }, resetsLeases: true },
+  { name: 'lease-team', members: 2, asks: [annByKubectl, urgent], teamLimit: 1, budget: { crashes: 1 } },
+  {
+    name: 'lease-team-race',
+    members: 2,
+    operators: 2,
+    asks: [annByKubectl, urgent],
+    teamLimit: 1,
+    budget: { pauses: 1 },
+  },
+  { name: 'lease-team-expires', members: 2, asks: [annByKubectl, urgent], teamLimit: 1, expires: true, budget: {} },
 ]
 
 export const LEASE_WORLDS: readonly WorldConfig[] = [
   ...SMALL_LEASE_WORLDS,
+  {
+    name: 'leases-team-crashes',
+    members: 2,
+    operators: 2,
+    asks: [annByKubectl, urgent],
+    teamLimit: 1,
+    budget: { pauses: 1, crashes: 1, releases: 1 },
+  },
+  {
+    name: 'leases-team-lag',
+    members: 2,
+    operators: 2,
+    asks: [annByKubectl, urgent],
+    teamLimit: 1,
+    budget: { lags: 1, lostAnswers: 1, releases: 1 },
+    lagging: ['clusterleases', 'clusterinstances', 'configmaps'],
+  },
+  {
+    name: 'leases-team-of-two',
+    members: 3,
+    operators: 2,
+    asks: [annByKubectl, annByKubectl, urgent],
+    teamLimit: 2,
+    budget: { pauses: 1, crashes: 1 },
+  },
+  {
+    name: 'leases-team-by-hand',
+    members: 2,
+    asks: [annByKubectl, urgent],
+    teamLimit: 1,
+    budget: { deletes: 1, pauses: 1, crashes: 1 },
+  },
   {
     name: 'leases-two-operators',
     members: 2,

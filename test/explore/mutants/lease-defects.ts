@@ -261,4 +261,28 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
   },
 ]
 
-export const LEASE_DEFECTS: readonly PlantedDefect[] = [...BINDING_DEFECTS, ...END_DEFECTS, ...ADMISSION_DEFECTS]
+const TEAM_DEFECTS: readonly PlantedDefect[] = [
+  {
+    name: "a team's limit is judged from the caches alone",
+    breaks: 'I15',
+    file: `${CORE}/pending.ts`,
+    find: 'if (place.length > 0) return',
+    replace: 'if (place.length < 0) return',
+    worlds: ['lease-team-race'],
+  },
+  {
+    name: 'an ended lease keeps its place while it is kept for reading',
+    breaks: 'I15',
+    file: `${CORE}/team-limit.ts`,
+    find: 'slice(isOver(lease) ? 0 : 1)',
+    replace: 'slice(1)',
+    worlds: ['lease-team-expires'],
+  },
+]
+
+export const LEASE_DEFECTS: readonly PlantedDefect[] = [
+  ...BINDING_DEFECTS,
+  ...END_DEFECTS,
+  ...ADMISSION_DEFECTS,
+  ...TEAM_DEFECTS,
+]

@@ -20,7 +20,7 @@ import type { Session } from './session.ts'
 import { contentOf, hashOf, type KindName, named, objectsOf, remember, replaceIn, type Thing, viewed } from './world.ts'
 
 const nothing = (): undefined => undefined
-const EMPTY = { get: nothing }
+const EMPTY = { get: nothing, addIndex: nothing, byIndex: () => [] }
 const TYPES = { pool: CLUSTER_POOLS, instances: CLUSTER_INSTANCES, leases: CLUSTER_LEASES }
 
 /** An informer with the operator's own writes overlaid. Only a lagging cache has anything to remember. */
@@ -134,7 +134,15 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
   const deps = {
     __proto__: FIXED,
     client: new ApiClient(session),
-    caches: { pools, instances, leases, secrets, bootstraps: { get: () => session.world.shared }, policies: EMPTY },
+    caches: {
+      pools,
+      instances,
+      leases,
+      secrets,
+      bootstraps: { get: () => session.world.shared },
+      policies: EMPTY,
+      places: EMPTY,
+    },
     crdGuard: { problem: () => crdProblemOf(session.world.pruning) },
     probes: {
       get: (uid: string) => session.world.memory.probes.get(uid),

@@ -242,6 +242,16 @@ spec:
                           description: "`*`, `prefix*` or a name."
                           minLength: 1
                           type: string
+                      team:
+                        description: "The team of the requester, in which `{claim}` stands for the value of that claim, as in `identity`. Teams take turns in a pool's queue, and each has the pool's `maxLeasedPerTeam`. Rules of several policies may name the same team. Default: each identity is a team of its own."
+                        minLength: 1
+                        type: string
+                      priority:
+                        description: "The queue priority of the requester's leases; higher goes first. Default: 50."
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
                       maxTtl:
                         description: Maximum lease duration, including extensions.
                         pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$

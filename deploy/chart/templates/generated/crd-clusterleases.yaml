@@ -65,6 +65,11 @@ spec:
                       minLength: 1
                       maxLength: 1024
                       type: string
+                    team:
+                      description: The requester's team, if its AccessPolicy rule names one. Otherwise the identity is a team of its own.
+                      minLength: 1
+                      maxLength: 1024
+                      type: string
                     claims:
                       description: The requester's token claims, kept so that Kobe can match them again after the AccessPolicy changes. Omit this field if you create the lease with kubectl.
                       x-kubernetes-list-type: atomic

@@ -61,6 +61,19 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
                       message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
+                maxTtl:
+                  description: "Maximum lease duration, including extensions. If the requester's AccessPolicy allows less, that applies. Default: no limit."
+                  maxLength: 64
+                  type: string
+                  x-kubernetes-validations:
+                    - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                      message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
+                maxLeasedPerTeam:
+                  description: "Maximum number of clusters that one team holds at a time. Further requests of that team wait in the queue. Default: no limit."
+                  format: int32
+                  minimum: 1
+                  maximum: 2147483647
+                  type: integer
                 backend:
                   description: The backend that creates the pool's clusters, and its settings.
                   type: object

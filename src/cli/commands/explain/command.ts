@@ -36,6 +36,7 @@ function printLease(context: CommandContext, lease: LeaseExplanation): void {
     ['Lease', lease.id],
     ['Alias', lease.alias],
     ['Pool', lease.profile],
+    ['Team', lease.team],
     ['Phase', lease.phase],
     ...(lease.phase === 'Pending' ? waitFields(lease) : []),
     ['Cluster', lease.cluster_name],

@@ -196,7 +196,7 @@ async function findOrRequestLease(
     onRetry: reportQuotaWait(context),
   })
   if ('effective_ttl' in lease && lease.effective_ttl !== undefined)
-    context.output.note(`your policy limits the TTL to ${lease.effective_ttl}`)
+    context.output.note(`your policy or the pool limits the TTL to ${lease.effective_ttl}`)
   return { lease, isNew: true }
 }
 

@@ -45,6 +45,7 @@ export function newLease({ request, pool, name, namespace, admissionId }: NewLea
       poolRef: request.pool,
       ttl: formatDuration(grantedTtlMs(request, pool)),
       requester: requesterOf(principal),
+      priority: principal.rule.priority,
       cleanupMode: request.cleanupMode,
       allowStale: request.allowStale,
       idleTimeout,

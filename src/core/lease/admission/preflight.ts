@@ -1,13 +1,16 @@
 /** Checks whether a pool can serve a new lease at all. A pool that has a Ready member is never refused for being failing or full. */
 import { parseTimestamp } from '../../../api/timestamp.ts'
+import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { closest } from '../../../base/closest.ts'
+import { teamKey, teamOf } from '../../access/owner.ts'
 import { requesterOf } from '../../access/principal.ts'
 import { whyIneligible } from '../../cleanup/eligibility.ts'
 import { optionsInForce } from '../../pool/resolve-options.ts'
 import { undoAdvice } from '../../pool/revisions/history.ts'
 import { whyNoneIsFresh } from '../current-template.ts'
-import { whyBackendCannotFork, whyNoFork } from '../fork-rules.ts'
+import { whyBackendCannotFork, whyNoFork, whyTeamCannotFork } from '../fork-rules.ts'
+import { countHolding } from '../team-limit.ts'
 import { grantedTtlMs } from './new-lease.ts'
 import type { LeaseRefusal, LeaseRequest } from './request.ts'
 
@@ -18,6 +21,8 @@ interface Preflight {
   readonly pool: ClusterPool | undefined
   /** Returns the names of the pools that the caller may use. It is called only if the requested pool does not exist. */
   usablePools(): readonly string[]
+  /** Returns the leases of the requested pool. It is called only for a fork. */
+  poolLeases(): readonly ClusterLease[]
   readonly now: number
   supportsVerifiedDestroy(pool: ClusterPool): boolean
   readonly supportsFork?: ((pool: ClusterPool) => boolean) | undefined
@@ -54,14 +59,22 @@ export function checkPool(preflight: Preflight): ClusterPool | LeaseRefusal {
   )
 }
 
-function cannotFork({ request, supportsFork }: Preflight, pool: ClusterPool): LeaseRefusal | undefined {
+function cannotFork(preflight: Preflight, pool: ClusterPool): LeaseRefusal | undefined {
+  const { request, supportsFork } = preflight
   const { source, principal, cleanupMode } = request
   if (source === undefined) return undefined
   const why =
     whyNoFork({ requester: requesterOf(principal), poolRef: request.pool, cleanupMode }, source) ??
-    (supportsFork?.(pool) ? undefined : whyBackendCannotFork(pool.spec.backend))
+    (supportsFork?.(pool) ? whyTeamIsFull(preflight, pool) : whyBackendCannotFork(pool.spec.backend))
   if (why === undefined) return undefined
   return { reason: 'fork_refused', detail: `Lease ${source.metadata.name} cannot be forked: ${why}`, field: 'from' }
+}
+
+function whyTeamIsFull({ request: { principal }, poolLeases }: Preflight, pool: ClusterPool): string | undefined {
+  const limit = pool.spec.maxLeasedPerTeam
+  if (limit === undefined) return undefined
+  const held = countHolding(poolLeases().filter((lease) => teamOf(lease) === teamKey(principal)))
+  return held < limit ? undefined : whyTeamCannotFork(principal.team ?? principal.identity, limit)
 }
 
 function noneIsFresh({ allowStale }: LeaseRequest, pool: ClusterPool): LeaseRefusal | undefined {
@@ -71,7 +84,12 @@ function noneIsFresh({ allowStale }: LeaseRequest, pool: ClusterPool): LeaseRefu
 
 function ttlTooShort(request: LeaseRequest, pool: ClusterPool): LeaseRefusal | undefined {
   if (grantedTtlMs(request, pool) >= 1000) return undefined
-  return { reason: 'ttl_too_short', detail: `The policy allows ${request.principal.rule.maxTtl}`, field: 'ttl' }
+  const ofPool = pool.spec.maxTtl === undefined ? '' : `, and the pool ${pool.spec.maxTtl}`
+  return {
+    reason: 'ttl_too_short',
+    detail: `The policy allows ${request.principal.rule.maxTtl}${ofPool}`,
+    field: 'ttl',
+  }
 }
 
 /**

@@ -179,6 +179,7 @@ function candidateOf(deps: Deps, request: LeaseRequest, pool: ClusterPool | unde
         pool,
         now: deps.clock.now(),
         usablePools,
+        poolLeases: () => deps.store.ofPool(request.pool),
         supportsVerifiedDestroy,
         supportsFork: deps.supportsFork,
       }),

@@ -11,6 +11,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { leasePolicyOf } from '../../../core/access/lease-grant.ts'
 import { isOwn } from '../../../core/access/lease-rights.ts'
 import { ownerOf } from '../../../core/access/owner.ts'
+import type { Principal } from '../../../core/access/principal.ts'
 import { leaseNameOf } from '../../../core/lease/admission/decide.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
@@ -68,7 +69,7 @@ const GET_SCHEMA = leaseRoute('getLease', {
 const EXTEND_SCHEMA = leaseRoute('extendLease', {
   summary: 'Extend a lease',
   description:
-    "Postpones the expiry of the lease. Your AccessPolicy rule limits the number of extensions (`maxExtensions`) and the total duration (`maxTtl`), which counts from `boundAt`. If the rule lists `view` and `extend` under `leases`, you can extend anybody's lease in the pools that you may use.",
+    "Postpones the expiry of the lease. Your AccessPolicy rule limits the number of extensions (`maxExtensions`) and the total duration (`maxTtl`), which counts from `boundAt`. The pool's `maxTtl` applies too. If the rule lists `view` and `extend` under `leases`, you can extend anybody's lease in the pools that you may use.",
   headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: ExtendLeaseBody,
@@ -174,12 +175,15 @@ function deletionWarning({ deps }: LeaseServices, { spec }: ClusterLease): strin
     : undefined
 }
 
+const limitsOf = ({ deps }: LeaseServices, { rule }: Principal, { spec }: ClusterLease) =>
+  leasePolicyOf(rule, deps.caches.pools.get(deps.namespace, spec.poolRef))
+
 async function extend(services: LeaseServices, request: FastifyRequest<ExtendRoute>) {
   const principal = services.sessions.principalOf(request)
   const lease = await leaseFor(services.store, principal, 'extend', request.params.id)
   const ms = durationField(request.body.extend_ttl, 'extend_ttl') ?? 0
   const key = idempotencyKeyOf(request.body, request.headers['idempotency-key'])
-  const extension = { ms, policy: leasePolicyOf(principal.rule), keyHash: key && keyHash(principal, key) }
+  const extension = { ms, policy: limitsOf(services, principal, lease), keyHash: key && keyHash(principal, key) }
   const { lease: extended, isRepeat } = await services.writes.extend(lease, extension)
   const expiresAt = extended.status?.expiresAt
   if (!isRepeat) {
@@ -194,7 +198,11 @@ async function keep(services: LeaseServices, request: FastifyRequest<KeepRoute>)
   const principal = services.sessions.principalOf(request)
   const lease = await leaseFor(services.store, principal, 'keep', request.params.id)
   const ms = durationField(request.body.ttl, 'ttl') ?? 0
-  const kept = await services.writes.keep(lease, { ms, policy: leasePolicyOf(principal.rule) }, request.query.job)
+  const kept = await services.writes.keep(
+    lease,
+    { ms, policy: limitsOf(services, principal, lease) },
+    request.query.job,
+  )
   const expiresAt = kept.status?.expiresAt
   auditCall(services, request, 'lease.keep', { ...leaseAuditFields(kept), expiresAt })
   return { expires_at: expiresAt }
