@@ -79,6 +79,11 @@ const POOLS: readonly Panel[] = [
     queries: { '{{event}}': perMinute('event', `kobe_claims_total{${POOL}, event=~"bound|released|expired"}`) },
   },
   {
+    title: 'Cluster hours by team',
+    description: 'Of the leases that ended in the 30 days before each point.',
+    queries: { '{{team}}': `sum by (team) (increase(kobe_lease_seconds_total{${POOL}}[30d])) / 3600` },
+  },
+  {
     title: 'Time to create a member, 95th percentile',
     description: 'From creation to Ready.',
     queries: {

@@ -68,6 +68,11 @@ export function createOperatorMetrics(registry: Registry) {
         buckets: [30, 60, 300, 900, 1800, 3600, 7200, 14400],
       },
     ),
+    leaseSeconds: counter(
+      'kobe_lease_seconds_total',
+      'Time for which leases held their clusters, counted when each lease ends. `team` is one of the first 100 teams that rules name, and otherwise `(other)`.',
+      ['profile', 'team'],
+    ),
     claims: counter('kobe_claims_total', 'Lease events, such as `created`, `bound` and `extended`.', [
       'profile',
       'event',

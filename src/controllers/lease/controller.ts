@@ -5,8 +5,10 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { ownerOf } from '../../core/access/owner.ts'
+import { isReservedFor } from '../../core/lease/candidates.ts'
 import { isActive, isPending } from '../../core/lease/lease-state.ts'
 import { planLease } from '../../core/lease/plan-lease.ts'
+import type { Change } from '../../kube/cache/informer.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
 import { createController } from '../../kube/controller/controller.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -16,7 +18,7 @@ import { Binder } from './binder.ts'
 import { type Captures, createCaptures } from './diagnostics/captures.ts'
 import { executeLease } from './execute.ts'
 import { auditTransition } from './lease-audit.ts'
-import { observeLeaseMetrics } from './lease-metrics.ts'
+import { countUse, observeLeaseMetrics } from './lease-metrics.ts'
 import { observeLease } from './observe.ts'
 import { createQueueSources } from './queue-sources.ts'
 import { createQueueStatusThrottle, type QueueStatusThrottle } from './queue-status-throttle.ts'
@@ -98,21 +100,38 @@ function recordIfGone(deps: ControllerDeps, lease: ClusterLease, plan: ReturnTyp
   if ((lease.metadata.finalizers ?? []).every((name) => name === removed)) deps.caches.leases.recordDeletion(lease)
 }
 
+function recordTransition({ caches, metrics, clock, log }: ControllerDeps, { type, object, old }: Change<ClusterLease>): void {
+  if (old === undefined && isActive(object)) countUse(metrics, object, 0)
+  const before = old ?? beforeMissedEnd(caches, object)
+  if (before === undefined) return
+  const after = type === 'DELETED' ? undefined : object
+  observeLeaseMetrics(metrics, before, after, clock.now())
+  auditTransition(log, before, after, clock.now())
+}
+
+/**
+ * Returns a lease as it was before its end, if it has ended while no replica was the leader. A leader recycles the
+ * member of an ended lease at once, so a member that is still leased shows that nobody has counted the end.
+ */
+function beforeMissedEnd({ instances }: ControllerDeps['caches'], lease: ClusterLease): ClusterLease | undefined {
+  const { metadata, status } = lease
+  if (status?.boundAt === undefined || status.phase === 'Bound' || isPending(lease)) return undefined
+  const member = instances.get(metadata.namespace, status.clusterName ?? '')
+  return member && isReservedFor(member, lease) ? { ...lease, status: { ...status, phase: 'Bound' } } : undefined
+}
+
 /**
  * Subscribes to the changes that reconcile a lease: its instance, its token Secret and the end of a diagnostics
  * capture. Also records the metrics and audit lines of lease transitions.
  */
 function sources({ deps, captures, throttle }: LeaseParts, controller: Controller): (() => void)[] {
-  const { caches, metrics, clock, log } = deps
+  const { caches } = deps
   return [
     captures.onDone((key) => controller.enqueue(key)),
     // Transitions are taken from the cache, because the HTTP API and kubectl also end leases.
-    caches.leases.on(({ type, object, old }) => {
-      const after = type === 'DELETED' ? undefined : object
-      if (after === undefined) for (const part of [captures, throttle]) part.forget(object.metadata.uid)
-      if (old === undefined) return
-      observeLeaseMetrics(metrics, old, after, clock.now())
-      auditTransition(log, old, after)
+    caches.leases.on((change) => {
+      if (change.type === 'DELETED') for (const part of [captures, throttle]) part.forget(change.object.metadata.uid)
+      recordTransition(deps, change)
     }),
     caches.instances.on(({ object: { metadata, status } }) => {
       for (const lease of caches.leases.byIndex(BY_INSTANCE, metadata.name)) controller.enqueue(objectKey(lease))

@@ -4,14 +4,14 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { TeardownReceipt } from '../../api/v1alpha1/lease-binding.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { receiptState } from '../../core/cleanup/receipt.ts'
-import { leaseAuditFields } from '../../core/lease/audit-fields.ts'
+import { heldSeconds, leaseAuditFields } from '../../core/lease/audit-fields.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
 import { audit } from '../../kube/audit.ts'
 import type { Log } from '../../kube/log.ts'
 import type { ControllerDeps } from '../deps.ts'
 
 /** Writes an audit line if a lease has just been bound or has ended. `after` is undefined if the lease was deleted. */
-export function auditTransition(log: Log, before: ClusterLease, after: ClusterLease | undefined): void {
+export function auditTransition(log: Log, before: ClusterLease, after: ClusterLease | undefined, now: number): void {
   const was = phaseOf(before)
   if (was !== LeasePhase.Pending && was !== LeasePhase.Bound) return
   if (after !== undefined && phaseOf(after) === was) return
@@ -21,7 +21,7 @@ export function auditTransition(log: Log, before: ClusterLease, after: ClusterLe
     return
   }
   const reason = after === undefined ? 'Deleted' : findCondition(after.status?.conditions, ConditionType.Bound)?.reason
-  audit(log, 'lease.ended', { ...fields, reason })
+  audit(log, 'lease.ended', { ...fields, reason, heldSeconds: heldSeconds(after ?? before, now) })
 }
 
 /** Writes a cleanup receipt to the audit log in full, because the stored receipt is deleted with its lease. */

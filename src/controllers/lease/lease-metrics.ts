@@ -2,6 +2,9 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { memoize } from '../../base/memoize.ts'
+import { isFromHttp } from '../../core/access/lease-grant.ts'
+import { heldSeconds } from '../../core/lease/audit-fields.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
 import type { OperatorMetrics } from '../metrics.ts'
 
@@ -23,9 +26,25 @@ export function observeLeaseMetrics(
   const was = phaseOf(before)
   const is = after === undefined ? LeasePhase.Released : phaseOf(after)
   if (was === is || (was !== LeasePhase.Pending && was !== LeasePhase.Bound)) return
+  countUse(metrics, before, was === LeasePhase.Bound ? heldSeconds(after ?? before, now) : 0)
   if (is === LeasePhase.Bound) bound(metrics, before, now)
   if (is === LeasePhase.Released) ended(metrics, before, 'released', now)
   if (is === LeasePhase.Expired) ended(metrics, before, 'expired', now)
+}
+
+/** A team can come from a claim that callers choose, such as a repository's name, so the number of series needs a limit. */
+const MAX_TEAM_LABELS = 100
+const OTHER_TEAMS = '(other)'
+
+const labelledTeams = memoize((_metrics: OperatorMetrics) => new Set<string>())
+
+/** Adds seconds to the use of a lease's team. Adding 0 creates the series, so that Prometheus sees its first increase. */
+export function countUse(metrics: OperatorMetrics, lease: ClusterLease, seconds: number): void {
+  const labelled = labelledTeams(metrics)
+  const named = isFromHttp(lease) ? lease.spec.requester.team : undefined
+  if (named !== undefined && labelled.size < MAX_TEAM_LABELS) labelled.add(named)
+  const team = named !== undefined && labelled.has(named) ? named : OTHER_TEAMS
+  metrics.leaseSeconds.inc({ profile: lease.spec.poolRef, team }, seconds)
 }
 
 function bound(metrics: OperatorMetrics, { metadata, spec }: ClusterLease, now: number): void {

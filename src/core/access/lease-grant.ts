@@ -67,5 +67,5 @@ function matcherOf({ type, claims }: Requester): (match: RequesterClaim) => bool
  * Reports whether the lease was created through the HTTP API. The annotation alone is not enough: anyone who can edit
  * leases can remove it, whereas the claims in the spec are immutable.
  */
-const isFromHttp = ({ metadata, spec }: ClusterLease): boolean =>
+export const isFromHttp = ({ metadata, spec }: ClusterLease): boolean =>
   spec.requester.claims !== undefined || metadata.annotations?.[Annotation.admission] !== undefined
