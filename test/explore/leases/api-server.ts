@@ -43,15 +43,8 @@ export function create(world: World, { plural, kind }: ResourceType, object: Dra
   const serial = world.serial + 1
   const given = { name, uid: object.metadata.uid ?? `u${serial}`, resourceVersion: String(serial), generation: 1 }
   const metadata = { ...object.metadata, ...given, creationTimestamp: formatTimestamp(world.now) }
-  const created = stored({ ...world, serial }, key, undefined, withDefaults(kind, { ...object, metadata }))
-  return hasLostItsLease(world, object) ? gone(created.world, key, created.object) : created
+  return stored({ ...world, serial }, key, undefined, withDefaults(kind, { ...object, metadata }))
 }
-
-/** The garbage collector also removes an object whose lease was deleted before the object was created. */
-const hasLostItsLease = ({ objects }: World, { metadata }: DraftObject): boolean =>
-  metadata.ownerReferences?.some(
-    ({ kind, name, uid }) => kind === 'ClusterLease' && objects.get(keyOf('clusterleases', name))?.metadata.uid !== uid,
-  ) ?? false
 
 const defaulted = ({ kind }: ResourceType, status: unknown): unknown =>
   kind === 'ClusterLease' ? { ...NEW_LEASE_STATUS, ...(status as object) } : status

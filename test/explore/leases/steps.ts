@@ -1,4 +1,5 @@
 /** Everything that can happen next in a world, always in the same order. */
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
 import { aReady } from '../../support/fixtures/builders.ts'
 import type { Step } from '../engine/model.ts'
@@ -31,7 +32,13 @@ const LETTERS = ['A', 'B']
 export async function steps(world: World): Promise<Step<World>[]> {
   if (world.violations.length > 0) return []
   const passes = await operatorsAct(world)
-  const found = [...passes.steps, ...(await callsGoOn(world)), ...caughtUp(world), ...membersMove(world)]
+  const found = [
+    ...passes.steps,
+    ...(await callsGoOn(world)),
+    ...caughtUp(world),
+    ...membersMove(world),
+    ...collected(world),
+  ]
   if (world.pruning?.reported)
     found.push({ label: 'the CRDs are upgraded', fair: true, next: { ...world, pruning: undefined } })
   const busy = found.some(({ fair, next }) => fair && encode(next) !== encode(world))
@@ -172,6 +179,18 @@ function caughtUp(world: World): Step<World>[] {
     const next = withOperator(world, at, { ...rest, gone: [] })
     return [{ label: `${letter(world, at)}: the watch of ${lag.kind} catches up`, fair: true, next }]
   })
+}
+
+/** The garbage collector removes a place that was created after its lease had been deleted. */
+function collected(world: World): Step<World>[] {
+  const leases = new Set(leasesOf(world).map(({ metadata }) => metadata.uid))
+  return ofKind(world.objects, 'configmaps')
+    .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => !leases.has(uid)))
+    .map(({ metadata: { name } }) => ({
+      label: `${name} is collected`,
+      fair: true,
+      next: remove(world, CONFIG_MAPS, name, {}).world,
+    }))
 }
 
 /** Members that are being torn down disappear, and the pool keeps its size. */

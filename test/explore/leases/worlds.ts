@@ -124,6 +124,7 @@ export const LEASE_WORLDS: readonly WorldConfig[] = [
   {
     name: 'leases-team-by-hand',
     members: 2,
+    operators: 2,
     asks: [annByKubectl, urgent],
     teamLimit: 1,
     budget: { deletes: 1, pauses: 1, crashes: 1 },
