@@ -8,7 +8,6 @@ import { omitUndefined } from '../src/base/omit-undefined.ts'
 import { reportFailure, reportKeeping } from '../src/cli/commands/with-lease/failure-report.ts'
 import { isStrictCluster, reportSimulation, STRICT_FAILURES } from '../src/cli/commands/with-lease/simulation-report.ts'
 import { leaseVariables } from '../src/cli/leases/dotenv.ts'
-import { createLogProgress } from '../src/cli/terminal/progress.ts'
 import { createApi, type KobeApi } from '../src/client/api.ts'
 import { keepLease, releaseAfterForks } from '../src/client/end-lease.ts'
 import { KobeError } from '../src/client/errors.ts'
@@ -19,14 +18,9 @@ import { countDown } from '../src/client/retry.ts'
 import { contentOf, writePrivate } from '../src/client/save-file.ts'
 import type { ApiTarget } from '../src/client/transport.ts'
 import { parseCertificates, readUserFile } from '../src/client/user-file.ts'
-import {
-  adviceAfterTimeout,
-  describeWait,
-  templateWarning,
-  type UsableLease,
-  waitForLease,
-} from '../src/client/wait-for-lease.ts'
+import { templateWarning, type UsableLease } from '../src/client/wait-for-lease.ts'
 import { type Environment, processEnv, readEnvironment } from '../src/config.ts'
+import { awaitCluster, logProgress } from './await-cluster.ts'
 import { imagesOf, loadLocalImages, poolFlagsOf, startLocalKobe, stopLocalKobe, wantsContainers } from './local-kobe.ts'
 import { explain, isOn, type Runner } from './runner.ts'
 
@@ -83,11 +77,15 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const api = connect(runner, settings)
   const leftMs = countDown(waitTimeoutMs)
   const pool = runner.input('pool') ?? (await onlyPool(api, signal))
-  const request = { pool, ttl: runner.input('ttl'), metadata: runner.metadata, idleTimeout, waitTimeoutMs, signal }
-  const { id } = await requestLease(api, { ...request, ...requestSwitches(runner) })
+  const request = { pool, ttl: runner.input('ttl'), metadata: runner.metadata, idleTimeout, signal }
   const save = (held: Held) => writePrivate(join(folder, HELD), JSON.stringify(held))
-  save({ ...settings, id })
-  const bound = await awaitCluster(runner, api, id, { signal, timeoutMs: leftMs() })
+  const ask = async (waitTimeoutMs: number | undefined) => {
+    const { id } = await requestLease(api, { ...request, ...requestSwitches(runner), waitTimeoutMs, awaited: true })
+    save({ ...settings, id })
+    return id
+  }
+  const bound = await awaitCluster(runner, api, await ask(waitTimeoutMs), { signal, leftMs, ask })
+  const { id } = bound
   runner.mask(accessOf(bound).token)
   save({ ...settings, id, bound, isStrict: (await isStrictCluster(bound, signal)) ?? isOn(runner, 'strict') })
   const kubeconfig = join(folder, 'kubeconfig')
@@ -111,8 +109,6 @@ function requestSwitches(runner: Runner) {
   const waitForQuota = isOn(runner, 'wait-for-quota')
   return { fresh: isOn(runner, 'fresh'), waitForQuota, ...(waitForQuota && { onRetry }) }
 }
-
-const logProgress = (runner: Runner) => createLogProgress({ write: (line) => runner.report('info', line.trimEnd()) })
 
 function durationOf(name: string, text: string): number {
   const ms = parseDuration(text)
@@ -184,17 +180,6 @@ async function onlyPool(api: KobeApi, signal: AbortSignal): Promise<string> {
     why: `you may use: ${names.join(', ') || 'none'}`,
     fix: 'name one',
   })
-}
-
-/** The post step releases the request if the wait fails. */
-async function awaitCluster(runner: Runner, api: KobeApi, id: string, limits: Parameters<typeof waitForLease>[2]) {
-  const progress = logProgress(runner)
-  try {
-    return await waitForLease(api, id, { ...limits, onWaiting: (waiting) => progress.show(describeWait(waiting)) })
-  } catch (error) {
-    if (!(error instanceof KobeError) || error.code !== 'timeout') throw error
-    throw new KobeError('timeout', error.message, { why: error.why, fix: adviceAfterTimeout(error) })
-  }
 }
 
 /** It is stopped through a file and not by its process ID, which means nothing in the container of GitLab's `after_script`. */

@@ -960,7 +960,7 @@ function shortDuration(ms) {
 }
 // src/client/poll.ts
 async function poll({ clock = systemClock }, wait) {
-	const { signal, timeoutMs = Number.POSITIVE_INFINITY } = wait;
+	const { signal, timeoutMs = Number.POSITIVE_INFINITY, outageMs = OUTAGE_PATIENCE_MS } = wait;
 	const deadline = clock.now() + timeoutMs;
 	const leftMs = () => Math.max(0, deadline - clock.now());
 	let last;
@@ -976,7 +976,7 @@ async function poll({ clock = systemClock }, wait) {
 	};
 	for (let expectServer = wait.expectServer;; expectServer = true) {
 		const readAt = clock.now();
-		const patienceMs = Math.min(leftMs(), OUTAGE_PATIENCE_MS);
+		const patienceMs = Math.min(leftMs(), outageMs);
 		const options = {
 			signal,
 			patienceMs,
@@ -986,7 +986,7 @@ async function poll({ clock = systemClock }, wait) {
 		};
 		const value = await wait.read(options, leftMs()).catch((error) => {
 			if (!isTransient(error)) throw error;
-			throw expectServer && patienceMs < 75e3 || leftMs() === 0 && wasSent(error) ? timeout(error) : error;
+			throw expectServer && patienceMs < outageMs || leftMs() === 0 && wasSent(error) ? timeout(error) : error;
 		});
 		last = value;
 		if (await wait.isDone(value, leftMs())) return value;
@@ -1004,6 +1004,7 @@ const ENDED_PHASES = new Set([
 	"Recycling",
 	"Quarantined"
 ]);
+const QUEUE_OUTAGE_MS = 18e4;
 const STALL_CHECK_INTERVAL_MS = 1e4;
 async function waitForLease(api, id, options = {}) {
 	const isUsable = (lease) => {
@@ -1029,6 +1030,7 @@ function waitUntil(api, id, options, isEnough) {
 		timeoutMs,
 		intervalMs: 1e3,
 		expectServer: true,
+		outageMs: QUEUE_OUTAGE_MS,
 		isLongPoll: true,
 		read(retries, leftMs) {
 			const seconds = leftMs > 1e3 ? 2 : 1;
@@ -1147,6 +1149,7 @@ function describeDeadline({ queue_timeout_seconds: left, estimate_seconds: estim
 function ended(lease) {
 	return new KobeError("ended", `${lease.id} ended before it was ready: ${lease.phase}`, {
 		why: lease.message,
+		reason: lease.reason,
 		fix: "check the pool with `kobe pools`, then try again"
 	});
 }
@@ -2211,30 +2214,6 @@ function leaseVariables(lease, kubeconfigPath) {
 		}
 	};
 }
-// src/cli/terminal/progress.ts
-const FIRST_REPEAT_MS = 3e4;
-const MAX_REPEAT_MS = 3e5;
-function createLogProgress(stderr, now = () => performance.now()) {
-	const printed = new Set();
-	let intervalMs = FIRST_REPEAT_MS;
-	let printedAt = 0;
-	return {
-		show(text) {
-			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
-			if (printed.has(wording)) {
-				if (now() - printedAt < intervalMs) return;
-				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
-			}
-			printed.add(wording);
-			printedAt = now();
-			stderr.write(`${text}\n`);
-		},
-		done() {
-			printed.clear();
-			intervalMs = FIRST_REPEAT_MS;
-		}
-	};
-}
 // src/client/event-parser.ts
 function createEventParser() {
 	throw new Error("this bundle reads no event streams");
@@ -2276,6 +2255,10 @@ const ROUTES = {
 	watchLease: {
 		method: "GET",
 		path: "/v1/leases/{id}/events"
+	},
+	stopWaiting: {
+		method: "DELETE",
+		path: "/v1/leases/{id}/waiter"
 	},
 	getLeaseDiagnostics: {
 		method: "GET",
@@ -2624,6 +2607,7 @@ const IDEMPOTENT = [
 	"resumePool",
 	"heartbeatLease",
 	"keepLease",
+	"stopWaiting",
 	"releaseLease",
 	"releaseLeaseByKey",
 	"cancelOperation"
@@ -2801,6 +2785,7 @@ async function createLease(api, options) {
 		cleanup_mode: verified === true ? "VerifiedDestroy" : void 0,
 		diagnostics,
 		idle_timeout: options.idleTimeout,
+		awaited: options.awaited || void 0,
 		wait_seconds: waitTimeoutMs && Math.min(Math.floor(waitTimeoutMs / 1e3), Number.MAX_SAFE_INTEGER),
 		idempotencyKey: key
 	});
@@ -2845,6 +2830,76 @@ async function cancelRequest(api, key, error, options) {
 }
 function adviceOnUnknownLease({ name, idleTimeout }) {
 	return `${name === void 0 ? "a lease" : `a lease named ${name}`} may have been created: look for it with \`kobe list\` and end it with \`kobe release <id>\`${idleTimeout === void 0 ? "" : ` (otherwise it ends after ${idleTimeout} without use)`}`;
+}
+// src/cli/terminal/progress.ts
+const FIRST_REPEAT_MS = 3e4;
+const MAX_REPEAT_MS = 3e5;
+function createLogProgress(stderr, now = () => performance.now()) {
+	const printed = new Set();
+	let intervalMs = FIRST_REPEAT_MS;
+	let printedAt = 0;
+	return {
+		show(text) {
+			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
+			if (printed.has(wording)) {
+				if (now() - printedAt < intervalMs) return;
+				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
+			}
+			printed.add(wording);
+			printedAt = now();
+			stderr.write(`${text}\n`);
+		},
+		done() {
+			printed.clear();
+			intervalMs = FIRST_REPEAT_MS;
+		}
+	};
+}
+// src/client/await-request.ts
+const FORGOTTEN_AFTER_MS = 3e5;
+async function awaitRequest(api, first, options) {
+	const leftMs = countDown(options.timeoutMs, api.clock);
+	for (let id = first;;) {
+		let answeredAt = Date.now();
+		const onWaiting = (lease) => {
+			answeredAt = Date.now();
+			return options.onWaiting?.(lease);
+		};
+		try {
+			return await waitForLease(api, id, {
+				...options,
+				timeoutMs: leftMs(),
+				onWaiting
+			});
+		} catch (error) {
+			if (!hasEndedForSilence(error, Date.now() - answeredAt) || leftMs() === 0) throw error;
+			const notice = `${id} has left the queue, because Kobe did not hear from this client for a minute; asking again`;
+			id = await options.askAgain(new KobeError("ended", notice, { reason: "ClientSilent" }));
+		}
+	}
+}
+const hasEndedForSilence = (error, awayMs) => error instanceof KobeError && (error.code === "ended" && error.reason === "ClientSilent" || isNotFound(error) && awayMs > FORGOTTEN_AFTER_MS);
+// action/await-cluster.ts
+const logProgress = (runner) => createLogProgress({ write: (line) => runner.report("info", line.trimEnd()) });
+async function awaitCluster(runner, api, id, wait) {
+	const progress = logProgress(runner);
+	try {
+		return await awaitRequest(api, id, {
+			signal: wait.signal,
+			timeoutMs: wait.leftMs(),
+			onWaiting: (waiting) => progress.show(describeWait(waiting)),
+			askAgain({ message }) {
+				runner.report("warning", message);
+				return wait.ask(wait.leftMs());
+			}
+		});
+	} catch (error) {
+		if (!(error instanceof KobeError) || error.code !== "timeout") throw error;
+		throw new KobeError("timeout", error.message, {
+			why: error.why,
+			fix: adviceAfterTimeout(error)
+		});
+	}
 }
 // action/local-kobe.ts
 init_config();
@@ -2971,24 +3026,33 @@ async function lease(runner, given, signal) {
 	const api = connect(runner, settings);
 	const leftMs = countDown(waitTimeoutMs);
 	const pool = runner.input("pool") ?? await onlyPool(api, signal);
-	const { id } = await requestLease(api, {
+	const request = {
 		pool,
 		ttl: runner.input("ttl"),
 		metadata: runner.metadata,
 		idleTimeout,
-		waitTimeoutMs,
-		signal,
-		...requestSwitches(runner)
-	});
+		signal
+	};
 	const save = (held) => writePrivate(join(folder, HELD), JSON.stringify(held));
-	save({
-		...settings,
-		id
-	});
-	const bound = await awaitCluster(runner, api, id, {
+	const ask = async (waitTimeoutMs) => {
+		const { id } = await requestLease(api, {
+			...request,
+			...requestSwitches(runner),
+			waitTimeoutMs,
+			awaited: true
+		});
+		save({
+			...settings,
+			id
+		});
+		return id;
+	};
+	const bound = await awaitCluster(runner, api, await ask(waitTimeoutMs), {
 		signal,
-		timeoutMs: leftMs()
+		leftMs,
+		ask
 	});
+	const { id } = bound;
 	runner.mask(accessOf(bound).token);
 	save({
 		...settings,
@@ -3042,7 +3106,6 @@ function requestSwitches(runner) {
 		...waitForQuota && { onRetry }
 	};
 }
-const logProgress = (runner) => createLogProgress({ write: (line) => runner.report("info", line.trimEnd()) });
 function durationOf(name, text) {
 	const ms = parseDuration(text);
 	if (ms !== void 0) return ms;
@@ -3113,21 +3176,6 @@ async function onlyPool(api, signal) {
 		why: `you may use: ${names.join(", ") || "none"}`,
 		fix: "name one"
 	});
-}
-async function awaitCluster(runner, api, id, limits) {
-	const progress = logProgress(runner);
-	try {
-		return await waitForLease(api, id, {
-			...limits,
-			onWaiting: (waiting) => progress.show(describeWait(waiting))
-		});
-	} catch (error) {
-		if (!(error instanceof KobeError) || error.code !== "timeout") throw error;
-		throw new KobeError("timeout", error.message, {
-			why: error.why,
-			fix: adviceAfterTimeout(error)
-		});
-	}
 }
 async function keep(runner, folder) {
 	const held = heldIn(folder);

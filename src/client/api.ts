@@ -179,6 +179,7 @@ const IDEMPOTENT: readonly OperationId[] = [
   'resumePool',
   'heartbeatLease',
   'keepLease',
+  'stopWaiting',
   'releaseLease',
   'releaseLeaseByKey',
   'cancelOperation',

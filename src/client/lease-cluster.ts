@@ -3,6 +3,7 @@
 import { parseDuration } from '../api/duration.ts'
 import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { createApi, type KobeApi } from './api.ts'
+import { awaitRequest } from './await-request.ts'
 import { LATE_RELEASE_OPTIONS, releaseQuietly } from './end-lease.ts'
 import { KobeError } from './errors.ts'
 import { DEFAULT_IDLE_TIMEOUT } from './keep-alive.ts'
@@ -12,7 +13,7 @@ import { type LeaseClusterOptions, requestLease } from './request-lease.ts'
 import { countDown } from './retry.ts'
 import { resolveTarget } from './target.ts'
 import { warnOfUnknownOptions } from './unknown-options.ts'
-import { adviceAfterTimeout, type UsableLease, waitForLease } from './wait-for-lease.ts'
+import { adviceAfterTimeout, type UsableLease } from './wait-for-lease.ts'
 
 const OPTION_NAMES = Object.keys({
   pool: true,
@@ -74,9 +75,16 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
 async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: string): Promise<UsableLease> {
   const { signal, onWaiting } = options
   const leftMs = countDown(options.waitTimeoutMs, api.clock)
-  const { id } = await requestLease(api, { ...options, idleTimeout })
+  const ask = async (waitTimeoutMs: number | undefined) =>
+    (await requestLease(api, { ...options, idleTimeout, waitTimeoutMs, awaited: true })).id
+  let id = await ask(options.waitTimeoutMs)
+  const askAgain = async (notice: KobeError) => {
+    options.onTrouble?.(notice)
+    id = await ask(leftMs())
+    return id
+  }
   try {
-    return await waitForLease(api, id, { signal, timeoutMs: leftMs(), onWaiting })
+    return await awaitRequest(api, id, { signal, timeoutMs: leftMs(), onWaiting, askAgain })
   } catch (error) {
     if (!(error instanceof KobeError) || error.code !== 'timeout') {
       await releaseQuietly(api, id)

@@ -10,6 +10,8 @@ export interface Poll<T> {
   /** How long to poll, in milliseconds. By default there is no limit. */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
+  /** How long to retry while the server does not answer. The default is `OUTAGE_PATIENCE_MS`. */
+  readonly outageMs?: number
   /** Whether to keep retrying if the server refuses even the first connection. */
   readonly expectServer?: boolean
   /** Whether `read` is a long poll, which waits on the server for a change. If so, no last read is made at the deadline. */
@@ -27,7 +29,7 @@ export interface Poll<T> {
  * @throws KobeError with the code `timeout` if the time runs out, or the error of a failed read.
  */
 export async function poll<T>({ clock = systemClock }: KobeApi, wait: Poll<T>): Promise<T> {
-  const { signal, timeoutMs = Number.POSITIVE_INFINITY } = wait
+  const { signal, timeoutMs = Number.POSITIVE_INFINITY, outageMs = OUTAGE_PATIENCE_MS } = wait
   const deadline = clock.now() + timeoutMs
   const leftMs = () => Math.max(0, deadline - clock.now())
   let last: T | undefined
@@ -37,11 +39,11 @@ export async function poll<T>({ clock = systemClock }: KobeApi, wait: Poll<T>): 
   }
   for (let expectServer = wait.expectServer; ; expectServer = true) {
     const readAt = clock.now()
-    const patienceMs = Math.min(leftMs(), OUTAGE_PATIENCE_MS)
+    const patienceMs = Math.min(leftMs(), outageMs)
     const options = { signal, patienceMs, expectServer, leftMs: leftMs(), timeoutMs: ATTEMPT_TIMEOUT_MS }
     const value = await wait.read(options, leftMs()).catch((error: unknown) => {
       if (!isTransient(error)) throw error
-      const isTimeUp = (expectServer && patienceMs < OUTAGE_PATIENCE_MS) || (leftMs() === 0 && wasSent(error))
+      const isTimeUp = (expectServer && patienceMs < outageMs) || (leftMs() === 0 && wasSent(error))
       throw isTimeUp ? timeout(error) : error
     })
     last = value

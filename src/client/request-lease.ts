@@ -65,7 +65,12 @@ export interface LeaseClusterOptions {
   readonly onEnded?: ((error: KobeError) => void) | undefined
 }
 
-export async function requestLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
+export interface RequestOptions extends LeaseClusterOptions {
+  /** Promises the server that this client waits for the lease, which it must then do with `awaitRequest`. */
+  readonly awaited?: boolean | undefined
+}
+
+export async function requestLease(api: KobeApi, options: RequestOptions): Promise<Answer<'createLease'>> {
   const lease = await createWithinQuota(api, options)
   if (options.from === undefined || lease.from !== undefined) return lease
   // An older server ignores the `from` field, and would hand out an empty cluster instead of a copy.
@@ -79,7 +84,7 @@ const QUOTA_POLL_MS = 2_000
  * Creates the lease, and with `waitForQuota` retries while the caller is at its quota. The client has to poll, because
  * the server refuses such a request instead of queueing it, so that one caller cannot fill the queue.
  */
-async function createWithinQuota(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
+async function createWithinQuota(api: KobeApi, options: RequestOptions): Promise<Answer<'createLease'>> {
   const { clock = systemClock } = api
   const leftMs = countDown(options.waitTimeoutMs, clock)
   for (let { waitTimeoutMs } = options; ; waitTimeoutMs = leftMs()) {
@@ -117,7 +122,7 @@ async function explained(api: KobeApi, error: unknown, { pool: name, signal }: L
 }
 
 /** Sends the request for a lease with an idempotency key, which keeps a retry from creating a second lease. */
-async function createLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
+async function createLease(api: KobeApi, options: RequestOptions): Promise<Answer<'createLease'>> {
   const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry, waitTimeoutMs } = options
   const key = `kobe-${randomUUID().replaceAll('-', '')}`
   const body = omitUndefined<Input<'createLease'>['body']>({
@@ -130,6 +135,7 @@ async function createLease(api: KobeApi, options: LeaseClusterOptions): Promise<
     cleanup_mode: verified === true ? 'VerifiedDestroy' : undefined,
     diagnostics,
     idle_timeout: options.idleTimeout,
+    awaited: options.awaited || undefined,
     wait_seconds: waitTimeoutMs && Math.min(Math.floor(waitTimeoutMs / 1000), Number.MAX_SAFE_INTEGER),
     idempotencyKey: key,
   })

@@ -18,6 +18,8 @@ export interface WaitOptions {
 }
 
 export const ENDED_PHASES: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 'Quarantined'])
+/** How long a queued job waits for a Kobe that does not answer. Giving up would cost the job its place in the queue. */
+const QUEUE_OUTAGE_MS = 180_000
 const STALL_CHECK_INTERVAL_MS = 10_000
 
 /**
@@ -61,6 +63,7 @@ function waitUntil(
     timeoutMs,
     intervalMs: 1_000,
     expectServer: true,
+    outageMs: QUEUE_OUTAGE_MS,
     isLongPoll: true,
     read(retries, leftMs) {
       // The length of the long poll sets how often the queue position is refreshed.
@@ -215,6 +218,7 @@ function describeDeadline({ queue_timeout_seconds: left, estimate_seconds: estim
 function ended(lease: LeaseDetail): KobeError {
   return new KobeError('ended', `${lease.id} ended before it was ready: ${lease.phase}`, {
     why: lease.message,
+    reason: lease.reason,
     fix: 'check the pool with `kobe pools`, then try again',
   })
 }

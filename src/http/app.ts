@@ -23,6 +23,7 @@ import { leaseDiagnosticsRoutes } from './leases/routes/lease-diagnostics.ts'
 import { leaseEventRoutes } from './leases/routes/lease-events.ts'
 import { leasePlanRoutes } from './leases/routes/lease-plan.ts'
 import { leaseReceiptRoutes } from './leases/routes/lease-receipt.ts'
+import { leaseWaiterRoutes } from './leases/routes/lease-waiter.ts'
 import { leasesRoutes } from './leases/routes/leases.ts'
 import { createOperationNotes } from './operations/operation-notes.ts'
 import { operationRoutes } from './operations/routes/operation.ts'
@@ -89,7 +90,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
   app.addHook('preClose', async () => {
     closing.abort()
     stopReporting()
-    await app.connectProxy.close()
+    app.connectProxy.close()
     await leases.close()
     clusters.close()
   })
@@ -98,6 +99,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     leasesRoutes(scope, leases)
     leaseRoutes(scope, leases)
     leaseEventRoutes(scope, leases)
+    leaseWaiterRoutes(scope, leases)
     leaseDiagnosticsRoutes(scope, leases)
     leasePlanRoutes(scope, leases)
     leaseReceiptRoutes(scope, leases)

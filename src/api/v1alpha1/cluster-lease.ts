@@ -106,6 +106,11 @@ const LeaseSpecSchema = withRules(
         'Release the lease after this long without requests, open streams (such as watches) or heartbeats. Values below `4s` count as `4s`.',
       ),
     ),
+    awaited: optional(
+      flag(
+        'Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. Default: false.',
+      ),
+    ),
     alias: optional(
       text("An alias, unique among the requester's active leases.", {
         minLength: 1,
@@ -149,7 +154,9 @@ const LeaseStatusSchema = object('Observed state of the lease.', {
   boundAt: optional(timestamp('When the lease got its cluster.')),
   expiresAt: optional(timestamp('When the lease ends unless it is extended.')),
   lastHeartbeat: optional(
-    timestamp('Time of the last heartbeat. With `idleTimeout`, using the cluster also counts as a heartbeat.'),
+    timestamp(
+      'Time of the last heartbeat. With `idleTimeout`, using the cluster also counts as a heartbeat, and with `awaited`, waiting for it does.',
+    ),
   ),
   job: optional(choice(JOB_RESULTS, 'The result of the command that used the cluster, as its holder reported it.')),
   keptAt: optional(

@@ -229,6 +229,8 @@ export const Reason = {
   QueueTimeout: 'QueueTimeout',
   /** The lease was released, because for longer than `idleTimeout` its cluster was not used and no heartbeat arrived. */
   IdleTimeout: 'IdleTimeout',
+  /** The client that waited for the lease has been silent for a minute. The request gets no cluster, and ends unless the client returns. */
+  ClientSilent: 'ClientSilent',
   /** The requested diagnostics are stored. */
   DiagnosticsStored: 'DiagnosticsStored',
   /** The requested diagnostics could not be captured. */

@@ -37,6 +37,7 @@ export interface Operations {
       allow_stale?: boolean | null
       diagnostics?: boolean | null
       idle_timeout?: string | null
+      awaited?: boolean | null
       wait_seconds?: number | null
     }
     /**
@@ -749,6 +750,17 @@ export interface Operations {
    * Follow a lease.
    */
   watchLease: {
+    params: {
+      /**
+       * Id of the lease.
+       */
+      id: string
+    }
+  }
+  /**
+   * Leave a request in the queue without waiting for it.
+   */
+  stopWaiting: {
     params: {
       /**
        * Id of the lease.

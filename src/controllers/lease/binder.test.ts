@@ -10,6 +10,7 @@ import { silentLog } from '../../kube/log.ts'
 import { createCaches } from '../../operator/caches.ts'
 import { createCrdGuard } from '../crd-guard.ts'
 import { Binder } from './binder.ts'
+import { followLeaseActivity } from './lease-activity.ts'
 
 const poolOn = (currentSpecHash: string) =>
   aPool({}, { status: { currentSpecHash } as NonNullable<ReturnType<typeof aPool>['status']> })
@@ -20,7 +21,13 @@ function createWorld() {
   const parts = { client: {} as KubeClient, clock: new FakeClock(), log: silentLog }
   const caches = createCaches({ ...parts, namespace: 'kobe-system' })
   const probes = new Map()
-  const binder = new Binder({ ...parts, caches, probes, crdGuard: createCrdGuard({ ...parts, recorder: {} as never }) })
+  const binder = new Binder({
+    ...parts,
+    caches,
+    probes,
+    activity: followLeaseActivity(caches.leases, parts.clock),
+    crdGuard: createCrdGuard({ ...parts, recorder: {} as never }),
+  })
   let version = 0
   const put = <T extends KubeObject>(cache: { record(object: T): void }, ...objects: T[]): void => {
     for (const one of objects) cache.record({ ...one, metadata: { ...one.metadata, resourceVersion: `${++version}` } })

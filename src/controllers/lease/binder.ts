@@ -16,6 +16,7 @@ import { ownerOf, teamOf } from '../../core/access/owner.ts'
 import { rootPoolsIn } from '../../core/access/rule.ts'
 import { takenBy } from '../../core/instance/holder.ts'
 import { accepts, type Candidate, chosenBy, isFree, isReservedFor, toCandidate } from '../../core/lease/candidates.ts'
+import { isClientSilent } from '../../core/lease/idle.ts'
 import { isActive, isPending } from '../../core/lease/lease-state.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import { isQueued } from '../../core/lease/queue.ts'
@@ -35,7 +36,7 @@ export const ACTIVE = 'active'
  */
 const MAX_REQUESTERS = 10_000
 
-type Deps = Pick<ControllerDeps, 'caches' | 'clock' | 'crdGuard' | 'probes'>
+type Deps = Pick<ControllerDeps, 'activity' | 'caches' | 'clock' | 'crdGuard' | 'probes'>
 
 interface Assumption {
   readonly member: ClusterInstance
@@ -114,7 +115,14 @@ export class Binder {
     const queued = pending.filter((lease) => isQueued(lease) && !this.#holdsMember(lease))
     const instances = once(() => caches.instances.byIndex(BY_POOL, name))
     const view = (leases: readonly ClusterLease[], candidates: Iterable<Candidate>): QueueView => {
-      const input = { pool, pending: leases, candidates, probes, lastServed: this.lastServed }
+      const input = {
+        pool,
+        pending: leases,
+        candidates,
+        probes,
+        lastServed: this.lastServed,
+        isPassedOver: this.#isSilent,
+      }
       return viewQueue(
         { ...input, instances, allowance: this.#allowance(), teamRoom: this.teams.room(pool) },
         clock.now(),
@@ -123,7 +131,9 @@ export class Binder {
     const free = pool && queued.length > 0 && crdGuard.problem() === undefined ? this.#free.of(pool) : []
     const matched = free.length > 0 ? view(queued, this.#offered(free, pending)) : undefined
     const unserved = queued.filter((lease) => !this.#assume(lease, matched?.memberFor(lease.metadata.uid)))
-    const returning = pending.filter((lease) => this.#isAboutToLose(lease))
+    const losing = pending.filter((lease) => this.#isAboutToLose(lease))
+    // A lease that loses its member does not return to the queue if one is left over, as when the queue waits for a limit.
+    const returning = losing.length === 0 ? [] : losing.slice([...this.#offered(free, pending)].length)
     const assignment = { waiting: view([...unserved, ...returning], []), retryAt: matched?.retryAt ?? [] }
     if (unserved.length > 0 && crdGuard.problem() === undefined) this.#assignments.set(name, assignment)
     else this.#assignments.delete(name)
@@ -193,7 +203,12 @@ export class Binder {
     return failedProbeUntil(probes, candidate.uid, clock.now()) === undefined && this.#mayBeServed(lease)
   }
 
+  readonly #isSilent = (lease: ClusterLease): boolean =>
+    lease.spec.awaited === true &&
+    isClientSilent({ lease, heardAt: this.#deps.activity.heardAt(lease) }, this.#deps.clock.now())
+
   #mayBeServed(lease: ClusterLease): boolean {
+    if (this.#isSilent(lease)) return false
     const team = this.teams.standing(lease)
     return (team === undefined || team.vacancy !== undefined) && this.#grantOf(lease).kind !== 'refused'
   }

@@ -1,14 +1,15 @@
 /**
- * Tracks the last activity of each lease with an idle timeout on this process's clock, because the stored timestamp comes
+ * Tracks the last activity of each lease with an idle timeout or a waiting client on this process's clock, because the stored timestamp comes
  * from another clock. The idle timer restarts after any period in which activity could not be recorded (before startup, or
  * while the API server was down), and when `idleTimeout` changes.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { isPending } from '../../core/lease/lease-state.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
 
 export interface LeaseActivity {
-  /** Records any new activity in `lease`, and returns the last one in epoch milliseconds. Returns undefined without an idle timeout. */
+  /** Records any new activity in `lease`, and returns the last one in epoch milliseconds. Returns undefined if the lease is not tracked. */
   heardAt(lease: ClusterLease): number | undefined
   /** Records that lease activity may be missed from now on, for example because the API server is unreachable. */
   interrupted(): void
@@ -28,8 +29,8 @@ export function followLeaseActivity(leases: Pick<Informer<ClusterLease>, 'on'>, 
   let isInterrupted = false
   const heardAt = (lease: ClusterLease): number | undefined => {
     const { uid } = lease.metadata
-    const { idleTimeout } = lease.spec
-    if (idleTimeout === undefined) {
+    const { idleTimeout, awaited } = lease.spec
+    if (idleTimeout === undefined && !(awaited && isPending(lease))) {
       records.delete(uid)
       return undefined
     }

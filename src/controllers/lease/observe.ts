@@ -16,7 +16,7 @@ import type { Inspection } from '../../core/cleanup/inspection.ts'
 import { leaseUidOf, takenBy } from '../../core/instance/holder.ts'
 import { instanceCarries, isFree, isReservedFor } from '../../core/lease/candidates.ts'
 import { idleDeadline } from '../../core/lease/idle.ts'
-import { isPending } from '../../core/lease/lease-state.ts'
+import { isOver, isPending } from '../../core/lease/lease-state.ts'
 import type { BoundInstance, LeaseObserved } from '../../core/lease/observed.ts'
 import { isTokenOf } from '../../core/lease/token-secret.ts'
 import { refOf } from '../../kube/client/request-path.ts'
@@ -81,7 +81,7 @@ export async function observeLease(
  */
 async function rereadIfIdle(deps: ControllerDeps, lease: ClusterLease): Promise<ClusterLease> {
   const idleAt = idleDeadline(omitUndefined({ lease, heardAt: deps.activity.heardAt(lease) }))
-  if (lease.status?.phase !== 'Bound' || idleAt === undefined || deps.clock.now() < idleAt) return lease
+  if (isOver(lease) || idleAt === undefined || deps.clock.now() < idleAt) return lease
   try {
     const read = await getIfPresent(deps.client, CLUSTER_LEASES, refOf(lease))
     deps.activity.resumed()

@@ -4,6 +4,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { ownerOf } from '../../core/access/owner.ts'
 import { candidateInputs, isFree } from '../../core/lease/candidates.ts'
 import { isPending, phaseOf } from '../../core/lease/lease-state.ts'
@@ -26,6 +27,9 @@ interface QueueState {
   /** The requesters that have a lease waiting because of their quota. A quota counts leases across all pools. */
   readonly overQuota: Set<string>
 }
+
+const isPassedOver = ({ status }: ClusterLease): boolean =>
+  findCondition(status?.conditions, ConditionType.Stalled)?.reason === Reason.ClientSilent
 
 /** Subscribes to the changes that affect lease queues. Returns the functions that unsubscribe. */
 export function createQueueSources(
@@ -72,7 +76,8 @@ export function createQueueSources(
   }
   const modified = (before: ClusterLease, lease: ClusterLease): void => {
     if (phaseOf(before) !== phaseOf(lease) || isQueued(before) !== isQueued(lease)) moved(lease)
-    else if (before.spec.priority !== lease.spec.priority) wakePoolOf(lease)
+    else if (before.spec.priority !== lease.spec.priority || isPassedOver(before) !== isPassedOver(lease))
+      wakePoolOf(lease)
     // A lease that has just joined the queue may have gone ahead of others, whose positions are then too good.
     else if (!before.status?.queuePosition && lease.status?.queuePosition) refreshLater(lease.spec.poolRef)
   }

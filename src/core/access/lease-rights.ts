@@ -47,6 +47,7 @@ const RIGHTS = {
   /** Metadata is free text, and may contain secrets. */
   metadata: {},
   keep: {},
+  stopWaiting: {},
   fork: {},
   receipt: {},
 } as const satisfies Record<string, Right>

@@ -1,24 +1,39 @@
 /**
  * Implements the idle timeout of a Bound lease. Heartbeats, and requests and open streams through `/connect`, count as
- * activity, which is stored in `status.lastHeartbeat`. Activity through `/connect` is stored about four times per
+ * activity, which is stored in `status.lastHeartbeat`. An awaited request in the queue has a timeout of the same kind,
+ * for which its client's open waits count as activity.
+ * Activity through `/connect` is stored about four times per
  * timeout. The writer's clock may differ from this process's, so the stored time is clamped to around the time at which
  * this process saw the write.
  */
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
+import { isPending } from './lease-state.ts'
 import type { LeaseObserved } from './observed.ts'
 
 const RECORDS_PER_TIMEOUT = 4
 /** The shortest idle timeout. It is 4 s because activity is stored up to four times per timeout, and timestamps have only whole seconds. */
 const MIN_IDLE_TIMEOUT_MS = 4_000
 
-/** Returns the lease's idle timeout in milliseconds, or undefined if it has none or is being kept after a failure. */
-function idleTimeoutMs({ spec, status }: ClusterLease): number | undefined {
+/** How long the client of an awaited request may be silent before the request is passed over. */
+const MAX_SILENCE_MS = 60_000
+
+/**
+ * Returns how long a lease may now go without activity, in milliseconds. It is undefined if there is no limit, as for a
+ * lease that is kept after a failure, or a request that no client waits for.
+ */
+export function idleTimeoutMs(lease: ClusterLease): number | undefined {
+  const { spec, status } = lease
+  if (isPending(lease)) return spec.awaited ? MAX_SILENCE_MS : undefined
   if (status?.keptAt !== undefined) return undefined
   const asked = parseDuration(spec.idleTimeout ?? '')
   return asked === undefined ? undefined : Math.max(asked, MIN_IDLE_TIMEOUT_MS)
 }
+
+/** Reports whether the client that waits for a Pending lease has been silent for too long. */
+export const isClientSilent = (observed: Pick<LeaseObserved, 'lease' | 'heardAt'>, now: number): boolean =>
+  isPending(observed.lease) && now >= (idleDeadline(observed) ?? Number.POSITIVE_INFINITY)
 
 /** Returns when the lease ends unless it is used again, in epoch milliseconds, or undefined if it has no idle timeout. */
 export function idleDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | 'heardAt'>): number | undefined {
@@ -54,9 +69,10 @@ export function usedStatus({ status }: ClusterLease, at: number): Pick<LeaseStat
   return lastHeartbeat === status?.lastHeartbeat ? undefined : { lastHeartbeat }
 }
 
-/** Returns the time of the last activity in the lease's status. Being bound counts as the first activity. */
-function lastStoredActivity({ status }: ClusterLease): number {
-  return Math.max(parseTimestamp(status?.lastHeartbeat) ?? 0, parseTimestamp(status?.boundAt) ?? 0)
+/** Returns the time of the last activity that the lease records. Being requested and being bound count as activity. */
+function lastStoredActivity({ metadata, status }: ClusterLease): number {
+  const since = status?.boundAt ?? metadata.creationTimestamp
+  return Math.max(parseTimestamp(status?.lastHeartbeat) ?? 0, parseTimestamp(since) ?? 0)
 }
 
 const clamp = (value: number, least: number, most: number): number => Math.min(Math.max(value, least), most)

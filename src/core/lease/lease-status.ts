@@ -36,6 +36,8 @@ export interface LeaseCause {
   readonly message: string
 }
 
+const STALLING: ReadonlySet<Reason> = new Set([Reason.NotAllowed, Reason.ClientSilent])
+
 interface LeaseConditions {
   readonly bound: boolean
   readonly satisfiable: boolean
@@ -52,7 +54,7 @@ function withConditions(lease: ClusterLease, status: LeaseStatus, standing: Leas
     reason: cause.reason,
     message: cause.message,
   })
-  // An ended lease never becomes Ready again, and a refused one not until someone intervenes, so both are Stalled.
+  // An ended lease never becomes Ready again, and a refused or abandoned one not until someone intervenes, so all are Stalled.
   const ended = status.phase === LeasePhase.Released || status.phase === LeasePhase.Expired
   const conditions = withFindings(
     status.conditions,
@@ -60,7 +62,7 @@ function withConditions(lease: ClusterLease, status: LeaseStatus, standing: Leas
       [ConditionType.Bound, of(bound)],
       [ConditionType.Ready, of(bound)],
       [ConditionType.Satisfiable, of(satisfiable)],
-      [ConditionType.Stalled, ended || cause.reason === Reason.NotAllowed ? of(true) : undefined],
+      [ConditionType.Stalled, ended || STALLING.has(cause.reason) ? of(true) : undefined],
     ],
     { generation: lease.metadata.generation, now },
   )
@@ -76,7 +78,7 @@ export function waitingStatus(lease: ClusterLease, position: number, cause: Leas
 
 export function boundStatus(observed: LeaseObserved, binding: LeaseBinding, now: number): LeaseStatus {
   const { lease, policy } = observed
-  const { message: _waiting, ...before } = leaseStatusOf(lease)
+  const { message: _waiting, lastHeartbeat: _ofWait, ...before } = leaseStatusOf(lease)
   const status: LeaseStatus = {
     ...before,
     phase: LeasePhase.Bound,

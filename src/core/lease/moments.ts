@@ -9,7 +9,7 @@ import { diagnosticsDue } from './diagnostics.ts'
 import { idleDeadline } from './idle.ts'
 import { DEFAULT_MAX_EXTENSIONS, expiryOf, leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
-import { queueDeadline } from './pending.ts'
+import { queueDeadline } from './queue-deadline.ts'
 import { retainedUntil } from './terminal.ts'
 
 export const LEASE_MOMENTS = [
@@ -47,7 +47,7 @@ export function leaseMoments(observed: LeaseObserved, now: number): readonly Lea
 
 function momentsOf(observed: LeaseObserved, now: number): LeaseMoment[] {
   const { phase } = leaseStatusOf(observed.lease)
-  if (phase === LeasePhase.Pending) return ofPending(observed)
+  if (phase === LeasePhase.Pending) return ofPending(observed, now)
   return phase === LeasePhase.Bound ? ofBound(observed) : ofEnded(observed, now)
 }
 
@@ -55,11 +55,11 @@ function momentsOf(observed: LeaseObserved, now: number): LeaseMoment[] {
 const moment = (kind: LeaseMomentKind, at: number | undefined, message: string): LeaseMoment[] =>
   at === undefined ? [] : [{ kind, at, message }]
 
-function ofPending(observed: LeaseObserved): LeaseMoment[] {
+function ofPending(observed: LeaseObserved, now: number): LeaseMoment[] {
   const { pool } = observed
   const next = parseTimestamp(pool?.status?.nextAttemptAt)
   return [
-    ...moment('QueueTimeout', queueDeadline(observed), 'the lease expires if it is still waiting then'),
+    ...moment('QueueTimeout', queueDeadline(observed, now), 'the lease expires if it is still waiting then'),
     ...moment('NextAttempt', next, 'the pool tries again to create members'),
   ]
 }

@@ -4,34 +4,28 @@
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
-import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 import { extendManifest } from '../cleanup/inspection.ts'
 import type { Note } from '../plan.ts'
-import { resolvePoolOptions } from '../pool/resolve-options.ts'
 import { whyWithdrawn } from '../pool/revisions/history.ts'
 import type { LeaseAction } from './action.ts'
 import { bindingOf, isFree, isReservedFor } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
 import { awaitCopy, refuseFork, sourceCheckAt } from './fork.ts'
+import { idleDeadline, isClientSilent } from './idle.ts'
 import { boundStatus, leaseStatusOf, ttlOf, waitingStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { positionToRecord } from './queue.ts'
+import { queueDeadline, whyTimedOut } from './queue-deadline.ts'
 import { PROBE_FRESH_MS, type QueueView, viewQueue } from './queue-view.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
 import { takePlace } from './team-limit.ts'
 import { awaitInventory, beginVerifiedBinding, refuseIneligible } from './verified.ts'
 import { waitReason } from './wait-reason.ts'
-
-/** How long a lease waits for a pool that does not exist. This is long enough for manifests to be applied in any order. */
-const POOL_MISSING_TIMEOUT_MS = 300_000
-/** How long a lease waits while its AccessPolicy refuses it. This is long enough to replace or fix the policy. */
-const NOT_ALLOWED_TIMEOUT_MS = 300_000
 
 export function planPending(observed: LeaseObserved, now: number): LeaseStep {
   const { lease, bound, refusal } = observed
@@ -54,6 +48,7 @@ export function planPending(observed: LeaseObserved, now: number): LeaseStep {
   if (
     binding !== undefined &&
     refusal === undefined &&
+    !isClientSilent(observed, now) &&
     bound.state === 'found' &&
     isStillFree(observed, bound.instance)
   ) {
@@ -102,45 +97,18 @@ function endsEarly(observed: LeaseObserved, now: number): LeaseStep | undefined 
   }
   const refused = refuseIneligible(observed, now) ?? refuseFork(observed, now)
   if (refused !== undefined) return refused
-  const deadline = queueDeadline(observed)
-  if (deadline === undefined || now < deadline) return undefined
-  const cause =
-    observed.refusal === undefined ? queueTimeout(observed) : { reason: Reason.NotAllowed, message: observed.refusal }
-  return end(observed, 'Expired', cause, now)
-}
-
-const queueTimeout = ({ lease }: LeaseObserved) => ({
-  reason: Reason.QueueTimeout,
-  message: ['waited in the queue for too long', lease.status?.message].filter(Boolean).join(': '),
-})
-
-/** Returns when a queued lease times out, in epoch milliseconds, or undefined if it never does. */
-export function queueDeadline(observed: LeaseObserved): number | undefined {
-  return earliest(queueTimeoutAt(observed), refusalEnd(observed))
-}
-
-/**
- * Returns when a lease that its AccessPolicy refuses times out. The timeout runs from when the refusal was first seen,
- * which is when the Stalled condition was set.
- */
-function refusalEnd({ lease, refusal }: LeaseObserved): number | undefined {
-  if (refusal === undefined) return undefined
-  const since = findCondition(lease.status?.conditions, ConditionType.Stalled)?.lastTransitionTime
-  const seen = parseTimestamp(since)
-  return seen === undefined ? undefined : seen + NOT_ALLOWED_TIMEOUT_MS
-}
-
-export function queueTimeoutAt({ lease, pool }: Pick<LeaseObserved, 'lease' | 'pool'>): number | undefined {
-  const created = parseTimestamp(lease.metadata.creationTimestamp)
-  const timeout = pool === undefined ? POOL_MISSING_TIMEOUT_MS : resolvePoolOptions(pool.spec, 1).queueTimeoutMs
-  return created === undefined || timeout === undefined ? undefined : created + timeout
+  const deadline = queueDeadline(observed, now)
+  return deadline === undefined || now < deadline
+    ? undefined
+    : end(observed, 'Expired', whyTimedOut(observed, now), now)
 }
 
 function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
   const { lease, pool, bindingId } = observed
   const notes = lostNotes(observed)
   const queue = queueOf(observed, now)
-  const chosen = pool && mayHave(observed) ? queue.memberFor(lease.metadata.uid) : undefined
+  const chosen =
+    pool && mayHave(observed) && !isClientSilent(observed, now) ? queue.memberFor(lease.metadata.uid) : undefined
   const binding = pool && chosen && bindingOf(lease, pool, chosen, bindingId)
   if (chosen === undefined || binding === undefined) return wait(observed, queue, notes, now)
   if (!isFresh(observed, chosen, now)) return { actions: [probeOf(chosen)], notes }
@@ -243,10 +211,11 @@ function wait(observed: LeaseObserved, queue: QueueView, notes: readonly Note[],
   return {
     status: waitingStatus(lease, position, cause, now),
     notes: [...notes, leaseNote(cause, 'Debug')],
-    // Reconcile again when the lease times out, when a member that failed its probe may be retried, when the pool's
+    // Reconcile again when the lease times out or its client counts as silent, when a member that failed its probe may be retried, when the pool's
     // backoff ends, and when a fork must check its source.
     wakeAt: [
-      queueDeadline(observed),
+      queueDeadline(observed, now),
+      idleDeadline(observed),
       ...queue.retryAt,
       parseTimestamp(pool?.status?.nextAttemptAt),
       sourceCheckAt(observed, now),

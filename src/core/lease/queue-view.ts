@@ -51,20 +51,24 @@ export interface QueueInput extends Limits {
   readonly candidates?: Iterable<Candidate>
   readonly probes: ReadonlyMap<string, LastProbe>
   readonly lastServed: LastServed
+  /** Reports whether a lease's client has been silent for too long. Such a lease gets no member, and goes to the back. */
+  readonly isPassedOver?: (lease: ClusterLease) => boolean
 }
 
 /** Builds the view of a pool's queue. `now` is in epoch milliseconds. */
 export function viewQueue(input: QueueInput, now: number): QueueView {
   const { pool, pending, probes, lastServed } = input
-  const parts = once(() => splitAtTeamLimit(queueOrder(pending, lastServed), input))
-  const queue = once(() => [...parts().within, ...parts().over])
+  const parts = once(() => splitQueue(queueOrder(pending, lastServed), input))
+  const served = once(() => [...parts().within, ...parts().over])
   const over = once(() => new Set(parts().over.map(({ metadata }) => metadata.uid)))
-  const places = once(() => new Map(queue().map((lease, index) => [lease.metadata.uid, index + 1])))
+  const places = once(
+    () => new Map([...served(), ...parts().silent].map((lease, index) => [lease.metadata.uid, index + 1])),
+  )
   const retryAt: number[] = []
   const matched = once(() => {
     if (pool === undefined) return new Map<string, Candidate>()
     const candidates = input.candidates ?? candidatesOf(pool, input.instances(), input)
-    return assign(queue(), passing(candidates, { probes, now, retryAt }), input)
+    return assign(served(), passing(candidates, { probes, now, retryAt }), input)
   })
   return {
     position: (uid) => places().get(uid) ?? 0,
@@ -78,15 +82,20 @@ export function viewQueue(input: QueueInput, now: number): QueueView {
   }
 }
 
-/** Separates the leases for which their team has no room. They go to the back of the queue, because they hold up nobody. */
-function splitAtTeamLimit(order: readonly ClusterLease[], { teamRoom }: Limits) {
+/** Separates the leases that are passed over, and those for which their team has no room. They go to the back of the queue, because they hold up nobody. */
+function splitQueue(order: readonly ClusterLease[], { teamRoom, isPassedOver }: QueueInput) {
   const { fits, count } = createTally(teamOf, teamRoom)
-  const { within = [], over = [] } = Object.groupBy(order, (lease) => {
+  const {
+    within = [],
+    over = [],
+    silent = [],
+  } = Object.groupBy(order, (lease) => {
+    if (isPassedOver?.(lease)) return 'silent'
     if (!fits(lease)) return 'over'
     count(lease)
     return 'within'
   })
-  return { within, over }
+  return { within, over, silent }
 }
 
 /** Skips members that just failed a probe, and adds the time of their next try to `retryAt`. */

@@ -13,6 +13,7 @@ import { ceilingField, optionsInForce, type PoolOptions } from '../pool/resolve-
 import { whyWithdrawn } from '../pool/revisions/history.ts'
 import { acceptsStale } from './candidates.ts'
 import { pausedHash, whyNoneIsFresh } from './current-template.ts'
+import { isClientSilent } from './idle.ts'
 import type { LeaseCause } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import type { QueueView } from './queue-view.ts'
@@ -29,6 +30,7 @@ interface WaitContext {
 
 const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   notAllowed,
+  clientSilent,
   quotaReached,
   teamLimit,
   awaitingResume,
@@ -66,6 +68,11 @@ function inBucket({ members }: WaitContext, bucket: Bucket): readonly Member[] {
 
 function notAllowed({ observed: { refusal } }: WaitContext): LeaseCause | undefined {
   return refusal === undefined ? undefined : { reason: Reason.NotAllowed, message: refusal }
+}
+
+function clientSilent({ observed, now }: WaitContext): LeaseCause | undefined {
+  const message = 'passed over, because the client that waited for it has been silent for a minute'
+  return isClientSilent(observed, now) ? { reason: Reason.ClientSilent, message } : undefined
 }
 
 function quotaReached({ observed }: WaitContext): LeaseCause | undefined {

@@ -68,6 +68,7 @@ export function leaseEntry(
   const isSettled = !isPending(lease) || (known?.cause ?? 'warm') !== 'warm'
   const causeNow = (): string | undefined => {
     if (reason === Reason.AllLeased) return 'ceiling'
+    if (reason === Reason.ClientSilent) return known?.cause
     return reason === Reason.Warming ? settingAt(status?.queuePosition ?? 1) : reason
   }
   return omitUndefined({

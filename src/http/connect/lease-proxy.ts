@@ -1,6 +1,5 @@
 import { usableUntil } from '../../core/lease/lease-state.ts'
 import type { LeaseServices } from '../leases/lease-services.ts'
-import { createLeaseUse } from '../leases/lease-use.ts'
 import { createAuthorize } from './authorize.ts'
 import { createGuests } from './guest.ts'
 import { createPlaces } from './places.ts'
@@ -43,7 +42,7 @@ export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
     guests,
     sessions,
     shutdown: createProxyShutdown({ clock, log, recordCut: writes.recordCut }),
-    use: createLeaseUse({ clock, log, store, writes }),
+    use: leases.use,
     metrics,
     limits,
     authorize,
@@ -55,7 +54,7 @@ export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
     ...proxy,
     close() {
       unsubscribe()
-      return proxy.close()
+      proxy.close()
     },
   }
 }

@@ -40,7 +40,7 @@ export interface ConnectProxy {
   /** Ends all watches, and waits up to `timeoutMs` for the other requests and tunnels to finish. */
   finishRequests(timeoutMs: number): Promise<void>
   /** Closes all open requests and tunnels. */
-  close(): Promise<void>
+  close(): void
 }
 
 interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'random'> {
@@ -51,7 +51,7 @@ interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'random'> {
   readonly guests: Guests
   readonly sessions: ConnectSessions
   readonly shutdown: ProxyShutdown
-  readonly use: LeaseUse
+  readonly use: Pick<LeaseUse, 'begin'>
   readonly metrics: HttpMetrics
   readonly limits: HttpLimits
 }
@@ -97,10 +97,9 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
       await run(deps, visit, tunnelHandler(deps, visit, client, head))
     },
     finishRequests: deps.shutdown.finishRequests,
-    async close() {
+    close() {
       deps.sessions.closeAll()
       deps.guests.closeAll()
-      await deps.use.close()
     },
   }
 }

@@ -1,5 +1,5 @@
 /** Builds the response for a lease, which includes a kubeconfig once the lease is bound, if the caller may have it. */
-import type { FastifyRequest } from 'fastify'
+import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -8,7 +8,7 @@ import { ownerOf } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { leaseAuditFields } from '../../core/lease/audit-fields.ts'
 import { unstartedAddon, whyOutdated } from '../../core/lease/current-template.ts'
-import { usableUntil } from '../../core/lease/lease-state.ts'
+import { isPending, usableUntil } from '../../core/lease/lease-state.ts'
 import { auditCall } from '../server/audit-call.ts'
 import { renderLeaseKubeconfig } from './lease-kubeconfig.ts'
 import type { LeaseDetail } from './lease-schema.ts'
@@ -40,6 +40,16 @@ export async function leaseAnswer(
     token: await tokens.ensure(lease),
   })
   return { ...detail, ...templateView(services, lease, bound.instance), kubeconfig }
+}
+
+/**
+ * Counts a request as the presence of the client that waits for a lease, until its response has ended. Somebody who
+ * only watches another's lease is not that client.
+ */
+export function notePresence({ sessions, use }: LeaseServices, reply: FastifyReply, lease: ClusterLease): void {
+  const isWaiter = lease.spec.awaited && isPending(lease) && isOwn(lease, sessions.principalOf(reply.request))
+  // A response that is closed already would never report its end, and the client would count as present for good.
+  if (isWaiter && !reply.raw.destroyed) reply.raw.once('close', use.begin(lease.metadata.name))
 }
 
 /** Returns a view of a lease without the fields that the caller may not read. */

@@ -52,6 +52,7 @@ export function parseLeaseRequest(
     metadata: metadataOf(body),
     idleTimeout,
     diagnostics: body.diagnostics ?? undefined,
+    awaited: body.awaited || undefined,
     waitSeconds: body.wait_seconds ?? undefined,
     source,
     idempotency: idempotencyOf(principal, pool, { body, keyHeader }),

@@ -44,6 +44,11 @@ export const CreateLeaseBody = object(
     idle_timeout: nullable(
       text('Release the lease after this long without requests, open streams (such as watches) or heartbeats.'),
     ),
+    awaited: nullable(
+      flag(
+        'Promises that you keep reading or following the lease while it is Pending. If you are silent for a minute, the request is passed over and then ends. Default false.',
+      ),
+    ),
     wait_seconds: nullable(
       Type.Integer({
         minimum: 0,

@@ -4,6 +4,7 @@ import { type Admission, createAdmission } from './admission/admission.ts'
 import { type ConnectTokens, createConnectTokens } from './connect-token.ts'
 import { createLeaseAccess, type LeaseAccess } from './lease-access.ts'
 import { createLeaseStore, type LeaseStore } from './lease-store.ts'
+import { createLeaseUse, type LeaseUse } from './lease-use.ts'
 import { createLeaseWrites, type LeaseWrites } from './lease-writes.ts'
 import type { Outlooks } from './outlook-cache.ts'
 import { createOutlooks } from './outlook-cache.ts'
@@ -15,6 +16,7 @@ export interface LeaseServices extends RouteDeps {
   readonly access: LeaseAccess
   readonly admission: Admission
   readonly writes: LeaseWrites
+  readonly use: LeaseUse
   readonly outlooks: Outlooks
   close(): Promise<void>
 }
@@ -32,19 +34,23 @@ export function createLeaseServices(route: RouteDeps): LeaseServices {
     findPolicy,
     poolsOf: (principal) => usablePools(deps, principal),
   })
+  const writes = createLeaseWrites({ client, clock, store, namespace, onStatusPruned: deps.onStatusPruned })
+  const use = createLeaseUse({ clock, log: deps.log, store, writes })
   return {
     ...route,
     store,
     tokens,
     access: createLeaseAccess({ ...deps, cache: caches.instances }),
     admission,
-    writes: createLeaseWrites({ client, clock, store, namespace, onStatusPruned: deps.onStatusPruned }),
+    writes,
+    use,
     outlooks: createOutlooks(clock, (pool) => ({
       instances: waitTimes.members(pool),
       times: waitTimes.of(pool),
       leases: store.ofPool(pool),
     })),
     async close() {
+      await use.close()
       await admission.close()
       tokens.close()
       store.close()

@@ -1,5 +1,6 @@
 /**
- * Records proxied traffic as activity of leases that have an `idleTimeout`. The proxy only notes each use in memory. It
+ * Records proxied traffic as activity of leases that have an `idleTimeout`, and open waits as activity of awaited
+ * requests. Each use is only noted in memory. It
  * is written to the lease's `lastHeartbeat` in the background, in a cycle of these steps:
  * - Pause: while the stored activity is recent, new requests and open streams cause no write.
  * - Store: one write records the latest use. Activity that any replica stores starts the next pause.
@@ -9,7 +10,7 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { backoffMs, type Random } from '../../base/backoff.ts'
-import { type ActivityWriter, recordPauseMs, usedStatus } from '../../core/lease/idle.ts'
+import { type ActivityWriter, idleTimeoutMs, recordPauseMs, usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
@@ -70,7 +71,7 @@ class UsedLease {
   #open = 0
   /** Time of the last use that is not stored yet, in epoch milliseconds. */
   #unstored: number | undefined
-  #seen: { readonly idleTimeout: string | undefined; readonly sign: string | undefined }
+  #seen: { readonly idleTimeout: number | undefined; readonly sign: string | undefined }
   /** The `lastHeartbeat` of this replica's latest write. */
   #storing: string | undefined
   #failures = 0
@@ -113,7 +114,7 @@ class UsedLease {
     const { store, writes, log } = this.#deps
     const lease = store.peek(this.#name)
     const at = this.#lastUnstoredUse()
-    if (lease?.spec.idleTimeout === undefined || at === undefined) return
+    if (lease === undefined || idleTimeoutMs(lease) === undefined || at === undefined) return
     await writes
       .use(lease, at)
       .catch((err: unknown) => log.warn({ lease: this.#name, err }, 'the last use of a lease cannot be stored'))
@@ -216,6 +217,6 @@ class UsedLease {
 }
 
 const lookAt = (lease: ClusterLease | undefined) => ({
-  idleTimeout: lease?.spec.idleTimeout,
+  idleTimeout: lease && idleTimeoutMs(lease),
   sign: lease?.status?.lastHeartbeat,
 })

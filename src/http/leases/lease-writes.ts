@@ -14,7 +14,9 @@ import { usedStatus } from '../../core/lease/idle.ts'
 import { isOver, phaseOf } from '../../core/lease/lease-state.ts'
 import { endedStatus, type LeaseCause, releasedStatus } from '../../core/lease/lease-status.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { fenceOf } from '../../kube/fenced-patch.ts'
 import { assertStatusStored, StatusPrunedError } from '../../kube/pruned-status.ts'
 import { ApiError } from '../errors.ts'
 import { updateWithRetry } from '../server/update-with-retry.ts'
@@ -38,6 +40,8 @@ export interface LeaseWrites {
   ): Promise<{ readonly lease: ClusterLease; readonly isRepeat: boolean }>
   keep(lease: ClusterLease, extension: Extension, job?: JobResult): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
+  /** Withdraws the promise of a lease's client to wait for it. */
+  stopWaiting(lease: ClusterLease): Promise<ClusterLease>
   /**
    * Records use at `at` (epoch milliseconds, default now). Returns false without writing if other activity was stored since
    * `lease` was read.
@@ -90,6 +94,10 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
         // further in the future comes from clock skew, and is overwritten.
         return Math.abs(clock.now() - last) < 1000 ? undefined : { lastHeartbeat: formatTimestamp(clock.now()) }
       }),
+    stopWaiting: (lease) =>
+      updateWithRetry({ read: deps.store.refresh, notFound: 'lease_not_found' }, lease, (now) =>
+        withdrawPromise(deps, now),
+      ),
     async use(lease, at = clock.now()) {
       const before = lease.status?.lastHeartbeat
       let stored = false
@@ -131,6 +139,14 @@ function withJob(
   job: JobResult | undefined,
 ): LeaseStatus | undefined {
   return status && job && phaseOf(lease) === 'Bound' ? { job, ...status } : status
+}
+
+async function withdrawPromise({ client, store }: LeaseWritesDeps, lease: ClusterLease): Promise<ClusterLease> {
+  if (!lease.spec.awaited) return lease
+  const body = { metadata: fenceOf(lease), spec: { awaited: null } }
+  const written = await client.patch(CLUSTER_LEASES, refOf(lease), { type: 'merge', body })
+  store.wrote(written)
+  return written
 }
 
 function change(deps: LeaseWritesDeps, lease: ClusterLease, decide: Change): Promise<ClusterLease> {

@@ -19,6 +19,7 @@ const ACTIONS: Readonly<Record<LeaseRight, string>> = {
   release: 'release it',
   metadata: 'read its metadata',
   keep: 'keep it for inspection',
+  stopWaiting: 'leave it in the queue',
   fork: 'fork it',
   receipt: 'read or acknowledge its receipt',
 }

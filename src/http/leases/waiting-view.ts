@@ -6,7 +6,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Estimate, estimateWait, type Outlook } from '../../core/lease/estimate.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
-import { queueTimeoutAt } from '../../core/lease/pending.ts'
+import { queueTimeoutAt } from '../../core/lease/queue-deadline.ts'
 import type { LeaseServices } from './lease-services.ts'
 import { type WaitingView, waitingOf } from './lease-view.ts'
 

@@ -122,7 +122,7 @@ function direct(world: World, { by, idles, priority = 50 }: Ask): World {
   return create(world, CLUSTER_LEASES, lease).world
 }
 
-export type WriteVerb = Exclude<keyof LeaseWrites, 'recordCut'>
+export type WriteVerb = Exclude<keyof LeaseWrites, 'recordCut' | 'stopWaiting'>
 
 /** Runs a release, extension, heartbeat or use of a lease. A refused one changes nothing. */
 export async function runWrite(start: World, lease: ClusterLease, verb: WriteVerb): Promise<World> {

@@ -195,7 +195,7 @@ const END_DEFECTS: readonly PlantedDefect[] = [
     name: 'nobody wakes a lease whose time in the queue is over',
     breaks: 'Wake',
     file: `${CORE}/pending.ts`,
-    find: 'wakeAt: [\n      queueDeadline(observed),',
+    find: 'wakeAt: [\n      queueDeadline(observed, now),',
     replace: 'wakeAt: [',
     worlds: ['lease-queue'],
   },

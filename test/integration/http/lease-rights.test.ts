@@ -47,6 +47,7 @@ explainLease kept               | okM  okM  403 404 ok  ok  ok  ok  404 404 401
 heartbeatLease                  | ok   ok   ok  404 403 403 403 404 404 404 401
 extendLease                     | ok   ok   403 404 403 ok  403 404 404 404 401
 extendLease kept                | ok   ok   403 404 403 ok  403 403 404 404 401
+stopWaiting                     | ok   ok   403 404 403 403 403 404 404 404 401
 keepLease                       | ok   ok   403 404 403 403 403 404 404 404 401
 releaseLease                    | ok   ok   403 404 403 403 ok  404 404 404 401
 releaseLease kept               | ok   ok   403 404 403 403 ok  403 404 404 401

@@ -120,6 +120,9 @@ spec:
                   pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
+                awaited:
+                  description: "Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. Default: false."
+                  type: boolean
                 alias:
                   description: An alias, unique among the requester's active leases.
                   minLength: 1
@@ -350,7 +353,7 @@ spec:
                   format: date-time
                   type: string
                 lastHeartbeat:
-                  description: Time of the last heartbeat. With `idleTimeout`, using the cluster also counts as a heartbeat.
+                  description: Time of the last heartbeat. With `idleTimeout`, using the cluster also counts as a heartbeat, and with `awaited`, waiting for it does.
                   format: date-time
                   type: string
                 job:

@@ -1,10 +1,11 @@
 import type { KobeApi, LeaseDetail, LeaseSummary } from '../../../client/api.ts'
+import { awaitRequest, leaveInQueue } from '../../../client/await-request.ts'
 import { releaseLease } from '../../../client/end-lease.ts'
 import { KobeError } from '../../../client/errors.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../../client/keep-alive.ts'
 import { requestLease } from '../../../client/request-lease.ts'
 import { countDown } from '../../../client/retry.ts'
-import { adviceAfterTimeout, type UsableLease, waitForLease } from '../../../client/wait-for-lease.ts'
+import { adviceAfterTimeout, type UsableLease } from '../../../client/wait-for-lease.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -40,7 +41,8 @@ export const leaseCommand = defineCommand({
     'added.',
     '',
     'Ctrl-C cancels the request. If the pool is stalled or its members keep failing, kobe cancels it and exits with 8. After',
-    '--wait-timeout the request stays queued, except with --from-file.',
+    '--wait-timeout the request stays queued, except with --from-file. If kobe is killed while it waits, the request leaves the',
+    'queue after a minute.',
     '',
     'For --idle-timeout, every request through the kubeconfig counts as use, as does an open watch, exec, logs -f or port-forward.',
   ].join('\n'),
@@ -98,12 +100,13 @@ export const leaseCommand = defineCommand({
     const api = await context.api()
     await checkLeaseFile(context, flags.kubeconfig)
     const leftMs = countDown(flags.waitTimeoutMs, api.clock)
-    const held = await findOrRequestLease(context, api, { ...flags, pool: input.args[0] }, leftMs)
+    const ask = () => findOrRequestLease(context, api, { ...flags, pool: input.args[0] }, leftMs)
+    const held = await ask()
     if (!flags.wait) {
       await showLease(context, held.lease)
       return EXIT.ok
     }
-    const usable = await waitOrCancel(context, api, { held, timeoutMs: leftMs() }, openFile)
+    const usable = await waitOrCancel(context, api, { held, timeoutMs: leftMs(), ask }, openFile)
     if (flags.print) context.output.file(usable.kubeconfig)
     else await writeLeaseFiles(context, api, { held, usable, flags })
     if (!flags.keepalive) return EXIT.ok
@@ -161,10 +164,11 @@ function flagConflicts(flags: LeaseFlags): ReadonlyArray<readonly [boolean, stri
   ]
 }
 
+/** The lease that the command works with. It is replaced if the command has to ask again. */
 interface HeldLease {
-  readonly lease: ShownLease
+  lease: ShownLease
   /** True if this command created the lease. Only then may the command cancel it after a failure. */
-  readonly isNew: boolean
+  isNew: boolean
 }
 
 async function findOrRequestLease(
@@ -192,6 +196,7 @@ async function findOrRequestLease(
     pool,
     from,
     signal,
+    awaited: flags.wait,
     onTrouble,
     onRetry: reportQuotaWait(context),
   })
@@ -200,37 +205,48 @@ async function findOrRequestLease(
   return { lease, isNew: true }
 }
 
+interface Wait {
+  readonly held: HeldLease
+  readonly timeoutMs: number | undefined
+  ask(): Promise<HeldLease>
+}
+
 async function waitOrCancel(
   context: CommandContext,
   api: KobeApi,
-  { held, timeoutMs }: { readonly held: HeldLease; readonly timeoutMs: number | undefined },
+  { held, timeoutMs, ask }: Wait,
   openFile: OpenFile | undefined,
 ): Promise<UsableLease> {
   const { signal } = context
   try {
-    const usable = await waitForLease(api, held.lease.id, {
+    const usable = await awaitRequest(api, held.lease.id, {
       signal,
       timeoutMs,
       onWaiting: reportWaiting(context, timeoutMs),
+      async askAgain({ message }) {
+        context.output.note(message)
+        return Object.assign(held, await ask()).lease.id
+      },
     })
     await takeCluster(context, api, usable, openFile)
     return usable
   } catch (error) {
     const stalled = error instanceof KobeError && error.code === 'stalled'
     if ((signal.aborted || stalled || openFile) && held.isNew) await cancelLease(context, api, held.lease.id)
-    throw openFile ? asCancelled(error) : error
+    throw await afterWait(api, held, error, openFile !== undefined)
   } finally {
     context.output.progressDone()
   }
 }
 
 /**
- * Replaces the advice in a timeout error of `--from-file`, because that option cancels the request on a timeout. The
- * usual advice is to keep waiting, which would yield a cluster without the file's content.
+ * Returns the error of a wait that has failed. After a timeout, the request is left in the queue. `--from-file` cancels
+ * it instead, because waiting on, as the usual advice says, would yield a cluster without the file's content.
  */
-function asCancelled(error: unknown): unknown {
+async function afterWait(api: KobeApi, held: HeldLease, error: unknown, isCancelled: boolean): Promise<unknown> {
   if (!(error instanceof KobeError) || error.code !== 'timeout') return error
-  return new KobeError('timeout', error.message, { why: error.why, fix: adviceAfterTimeout(error) })
+  if (isCancelled) return new KobeError('timeout', error.message, { why: error.why, fix: adviceAfterTimeout(error) })
+  return await leaveInQueue(api, held.lease.id, error)
 }
 
 async function cancelLease({ output }: CommandContext, api: KobeApi, id: string): Promise<void> {

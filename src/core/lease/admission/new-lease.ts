@@ -49,6 +49,7 @@ export function newLease({ request, pool, name, namespace, admissionId }: NewLea
       cleanupMode: request.cleanupMode,
       allowStale: request.allowStale,
       idleTimeout,
+      awaited: request.awaited,
       diagnostics,
       alias,
       metadata,

@@ -13,6 +13,8 @@ export interface LeaseRequest {
   readonly allowStale: boolean
   readonly idleTimeout?: string
   readonly diagnostics?: boolean
+  /** Whether the caller has promised to wait for the lease while it is queued. */
+  readonly awaited?: boolean
   /** How long the caller will wait for a cluster, if it has said so. */
   readonly waitSeconds?: number
   /** The caller's own lease that is to be forked. */

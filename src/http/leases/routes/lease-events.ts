@@ -6,7 +6,7 @@ import { hasRight } from '../../../core/access/lease-rights.ts'
 import { isOver } from '../../../core/lease/lease-state.ts'
 import { eventText, type Follower, stillAllowed, streamEvents } from '../../server/event-stream.ts'
 import { EVENT_STREAM } from '../../server/schema.ts'
-import { auditInspection, leaseAnswer } from '../lease-answer.ts'
+import { auditInspection, leaseAnswer, notePresence } from '../lease-answer.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { leaseFor } from '../require-right.ts'
 import { type LeaseParams, leaseRoute } from './lease.ts'
@@ -25,7 +25,7 @@ export function leaseEventRoutes(app: FastifyInstance, services: LeaseServices):
     { schema: SCHEMA, onRequest: sessions.require },
     async (request, reply) => {
       const { id } = request.params
-      await leaseFor(store, sessions.principalOf(request), 'state', id)
+      notePresence(services, reply, await leaseFor(store, sessions.principalOf(request), 'state', id))
       await streamEvents(services, request, reply, {
         onChange: (listener) => store.onChange(id, listener),
         events: (follower) => events(services, request, follower),

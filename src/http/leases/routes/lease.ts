@@ -22,7 +22,7 @@ import { routeSchemas } from '../../server/openapi.ts'
 import { IdempotencyHeaders } from '../../server/schema.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { longPoll, waitMs } from '../../server/wait.ts'
-import { auditInspection, leaseAnswer } from '../lease-answer.ts'
+import { auditInspection, leaseAnswer, notePresence } from '../lease-answer.ts'
 import { durationField, idempotencyKeyOf, keyHash } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
@@ -217,6 +217,7 @@ async function getLease(
   const { id } = request.params
   const ms = waitMs(request.query.wait, limits.longestWaitMs)
   let current = await leaseFor(store, sessions.principalOf(request), 'state', id)
+  notePresence(services, reply, current)
   if (ms > 0 && phaseOf(current) === 'Pending') {
     await longPoll(services, reply, { store, name: id, ms, done: (lease) => phaseOf(lease) !== 'Pending' })
     current = requireRight(sessions.principalOf(request), 'state', store.peek(id))

@@ -53,11 +53,11 @@ interface EarlyOptions {
 }
 
 /**
- * Returns true if the request has only a pool, an idempotency key and the default idle timeout. Admission may refuse or
+ * Returns true if the request has only a pool, an idempotency key, the promise to wait and the default idle timeout. Admission may refuse or
  * change any other field, so a request with one must wait for the operator.
  */
 export function cannotBeRefused({ body }: Request): boolean {
-  const { profile, idempotencyKey, idle_timeout, ...others } = body
+  const { profile, idempotencyKey, idle_timeout, awaited, ...others } = body
   return idle_timeout === DEFAULT_IDLE_TIMEOUT && Object.keys(others).length === 0
 }
 
