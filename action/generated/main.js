@@ -2256,6 +2256,10 @@ const ROUTES = {
 		method: "GET",
 		path: "/v1/leases/{id}/events"
 	},
+	replaceLeaseToken: {
+		method: "POST",
+		path: "/v1/leases/{id}/token"
+	},
 	stopWaiting: {
 		method: "DELETE",
 		path: "/v1/leases/{id}/waiter"
@@ -2608,6 +2612,7 @@ const IDEMPOTENT = [
 	"heartbeatLease",
 	"keepLease",
 	"stopWaiting",
+	"replaceLeaseToken",
 	"releaseLease",
 	"releaseLeaseByKey",
 	"cancelOperation"

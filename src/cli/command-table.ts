@@ -93,6 +93,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/release/command.ts')).releaseCommand,
   },
   {
+    name: 'replace-token',
+    summary: "Replace the token of a lease's kubeconfig, and keep the cluster",
+    load: async () => (await import('./commands/replace-token/command.ts')).replaceTokenCommand,
+  },
+  {
     name: 'receipt',
     summary: 'Show or acknowledge the proof that a cluster is gone',
     load: async () => (await import('./commands/receipt/command.ts')).receiptCommand,
@@ -104,7 +109,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'purge',
-    summary: 'Release all your leases and remove their kubeconfigs',
+    summary: 'Release all your leases, or those of an identity or team',
     load: async () => (await import('./commands/purge/command.ts')).purgeCommand,
   },
   {

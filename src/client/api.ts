@@ -170,7 +170,7 @@ function delayed(signal: AbortSignal, ms: number): AbortSignal {
   return late.signal
 }
 
-/** The requests other than GET that change nothing, or nothing more when they are repeated. */
+/** The requests other than GET that change nothing, or do no harm when they are repeated. */
 const IDEMPOTENT: readonly OperationId[] = [
   'planRolloutOfSettings',
   'planRotation',
@@ -180,6 +180,7 @@ const IDEMPOTENT: readonly OperationId[] = [
   'heartbeatLease',
   'keepLease',
   'stopWaiting',
+  'replaceLeaseToken',
   'releaseLease',
   'releaseLeaseByKey',
   'cancelOperation',

@@ -23,6 +23,7 @@ import { leaseDiagnosticsRoutes } from './leases/routes/lease-diagnostics.ts'
 import { leaseEventRoutes } from './leases/routes/lease-events.ts'
 import { leasePlanRoutes } from './leases/routes/lease-plan.ts'
 import { leaseReceiptRoutes } from './leases/routes/lease-receipt.ts'
+import { leaseTokenRoutes } from './leases/routes/lease-token.ts'
 import { leaseWaiterRoutes } from './leases/routes/lease-waiter.ts'
 import { leasesRoutes } from './leases/routes/leases.ts'
 import { createOperationNotes } from './operations/operation-notes.ts'
@@ -99,6 +100,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     leasesRoutes(scope, leases)
     leaseRoutes(scope, leases)
     leaseEventRoutes(scope, leases)
+    leaseTokenRoutes(scope, leases)
     leaseWaiterRoutes(scope, leases)
     leaseDiagnosticsRoutes(scope, leases)
     leasePlanRoutes(scope, leases)

@@ -5,7 +5,7 @@
 import type { Log } from './log.ts'
 
 export type AuditEvent =
-  | `lease.${'create' | 'extend' | 'keep' | 'inspect' | 'release' | 'revoke' | 'bound' | 'ended'}`
+  | `lease.${'create' | 'extend' | 'keep' | 'inspect' | 'release' | 'revoke' | 'replace-token' | 'bound' | 'ended'}`
   | `cleanup.${'verified' | 'quarantined' | 'abandoned'}`
   | `quarantine.${'retry' | 'release'}`
   | `pool.${'pause' | 'resume' | 'restart' | 'undo'}`

@@ -191,7 +191,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   ),
   leases: optional(
     list(
-      "Permissions on other requesters' leases in `pools`. `view`: list them, and read their state, plan and explanation, with their CI job but without credentials or other metadata. `extend`: extend them, within this rule's `maxTtl` and `maxExtensions`. `release`: end them. `extend` and `release` also need `view`. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none.",
+      "Permissions on other requesters' leases in `pools`. `view`: list them, and read their state, plan and explanation, with their CI job but without credentials or other metadata. `extend`: extend them, within this rule's `maxTtl` and `maxExtensions`. `release`: end them, or replace their token. `extend` and `release` also need `view`. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none.",
       choice(LEASE_VERBS, 'One verb.'),
     ),
   ),

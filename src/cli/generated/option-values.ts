@@ -85,6 +85,7 @@ export interface OptionValues {
   readonly hostPort?: string
   readonly httpPort?: string
   readonly httpsPort?: string
+  readonly identity?: string
   readonly idleTimeout?: string
   readonly ifAnnotation?: readonly string[]
   readonly ifCondition?: readonly string[]
@@ -174,6 +175,7 @@ export interface OptionValues {
   readonly stateless?: boolean
   readonly strict?: boolean
   readonly target?: string
+  readonly team?: string
   readonly timeout?: string
   readonly tlsCa?: string
   readonly tlsCert?: string

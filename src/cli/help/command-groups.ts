@@ -25,6 +25,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
       'extend',
       'release',
       'purge',
+      'replace-token',
       'wait',
       'load',
       'save',

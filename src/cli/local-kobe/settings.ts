@@ -46,6 +46,10 @@ export interface UpSettings {
    * next start omits one.
    */
   flags?: readonly string[]
+  /** The file of `KOBE_AUDIT_LOG` at the last start. Like `flags`, it is only used for a warning. */
+  auditLog?: string | undefined
+  /** When the backup was made. It is set only in a backup, and the first start from that backup removes it. */
+  backedUpAt?: string
   /** The leases that were bound at the last stop or backup. Commands read them here when the host API server is not running. */
   leases?: readonly HeldLease[]
   /**

@@ -758,6 +758,234 @@ export interface Operations {
     }
   }
   /**
+   * Replace the token of a lease.
+   */
+  replaceLeaseToken: {
+    params: {
+      /**
+       * Id of the lease.
+       */
+      id: string
+    }
+    /**
+     * One lease.
+     */
+    answer: {
+      /**
+       * Id of the lease.
+       */
+      id: string
+      /**
+       * Lifecycle phase of the lease.
+       */
+      phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
+      /**
+       * Name of the pool.
+       */
+      profile: string
+      /**
+       * The requester's team, if its AccessPolicy rule names one.
+       */
+      team?: string
+      /**
+       * Id of the lease that this one is a fork of.
+       */
+      from?: string
+      /**
+       * Name of the cluster, once bound.
+       */
+      cluster_name?: string
+      /**
+       * While Bound: where the cluster's Ingresses are served, if its pool gives it a name.
+       */
+      url?: string
+      /**
+       * When the lease ends unless it is extended (RFC 3339).
+       */
+      expires_at?: string
+      /**
+       * The lease ends early after this much idle time.
+       */
+      idle_timeout?: string
+      /**
+       * When its holder left the cluster for inspection (RFC 3339).
+       */
+      kept_at?: string
+      /**
+       * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
+       */
+      last_heartbeat?: string
+      /**
+       * Place in the queue, 1 being next; absent when not queued.
+       */
+      queue_position?: number
+      /**
+       * Download URL of the diagnostics, once the lease has ended.
+       */
+      diagnostics_url?: string
+      /**
+       * Absent for a standard cleanup.
+       */
+      cleanup_mode?: 'VerifiedDestroy'
+      /**
+       * The alias, if there is one.
+       */
+      alias?: string
+      /**
+       * The CI job that holds the lease, from `job` and `run` of its metadata.
+       */
+      job?: {
+        /**
+         * Name of the job.
+         */
+        name: string
+        /**
+         * Address of its run on GitHub or GitLab.
+         */
+        url: string
+      }
+      /**
+       * The metadata from the request.
+       */
+      metadata?: {
+        [k: string]: unknown
+      }
+      /**
+       * While Bound: false when the cluster is down. It may come back.
+       */
+      ready?: boolean
+      /**
+       * Why the lease waits (such as `Warming` or `AllLeased`), why its cluster is not ready, or why it has ended (`InstanceVanished` if its cluster was lost).
+       */
+      reason?: string
+      /**
+       * Human-readable status.
+       */
+      message?: string
+      /**
+       * While Pending: estimated remaining wait, if known.
+       */
+      estimate_seconds?: number
+      /**
+       * The inputs of the estimate.
+       */
+      estimate_basis?: {
+        /**
+         * From the creation of a cluster until it is Ready.
+         */
+        creations: {
+          /**
+           * Mean of the recent cluster creation times in the pool.
+           */
+          seconds?: number
+          /**
+           * How many recent cluster creation times in the pool were measured.
+           */
+          samples: number
+        }
+        /**
+         * From binding to end. Without samples, leases are assumed to run until they expire.
+         */
+        holds: {
+          /**
+           * Mean of the recent lease durations in the pool.
+           */
+          seconds?: number
+          /**
+           * How many recent lease durations in the pool were measured.
+           */
+          samples: number
+        }
+        /**
+         * Members being created or about to be replaced.
+         */
+        coming: number
+        /**
+         * Clusters that come free when their leases end.
+         */
+        leased: number
+      }
+      /**
+       * While Pending: seconds until the pool's queueTimeout expires the request.
+       */
+      queue_timeout_seconds?: number
+      /**
+       * While Bound: a complete kubeconfig. Holds a credential of this lease; it ends with the lease.
+       */
+      kubeconfig?: string
+      /**
+       * For somebody else's lease: why you do not get its kubeconfig, now or once it is Bound.
+       */
+      kubeconfig_withheld?: string
+      /**
+       * While Bound: the spec hash of the template that the cluster was built from.
+       */
+      spec_hash?: string
+      /**
+       * While Bound: the spec hash of the pool's current template.
+       */
+      pool_spec_hash?: string
+      /**
+       * While Bound: why the cluster is not known to be of the pool's current template.
+       */
+      outdated?: string
+      /**
+       * While Bound: an addon that had not started in this cluster, whose template has never worked.
+       */
+      warning?: string
+      /**
+       * Absent when there are none.
+       *
+       * Items: One aspect of the state of the object.
+       */
+      conditions?: {
+        /**
+         * Aspect.
+         */
+        type: string
+        /**
+         * True, False or Unknown.
+         */
+        status: string
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * A sentence.
+         */
+        message: string
+        /**
+         * When the status last changed.
+         */
+        lastTransitionTime: string
+        [k: string]: unknown
+      }[]
+      /**
+       * When it was requested (RFC 3339).
+       */
+      created_at?: string
+      /**
+       * When it was bound (RFC 3339).
+       */
+      bound_at?: string
+      /**
+       * How long the cluster is kept once bound.
+       */
+      ttl?: string
+      /**
+       * How many times it was extended.
+       */
+      extensions?: number
+      /**
+       * Proof of a verified cleanup.
+       */
+      teardown_receipt?: {
+        [k: string]: unknown
+      }
+    }
+  }
+  /**
    * Leave a request in the queue without waiting for it.
    */
   stopWaiting: {

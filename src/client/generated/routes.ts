@@ -9,6 +9,7 @@ export const ROUTES = {
   releaseLeaseByKey: { method: 'DELETE', path: '/v1/lease-requests/{key}' },
   heartbeatLease: { method: 'POST', path: '/v1/leases/{id}/heartbeat' },
   watchLease: { method: 'GET', path: '/v1/leases/{id}/events' },
+  replaceLeaseToken: { method: 'POST', path: '/v1/leases/{id}/token' },
   stopWaiting: { method: 'DELETE', path: '/v1/leases/{id}/waiter' },
   getLeaseDiagnostics: { method: 'GET', path: '/v1/leases/{id}/diagnostics' },
   downloadLeaseDiagnostics: { method: 'GET', path: '/v1/leases/{id}/diagnostics/bundle' },

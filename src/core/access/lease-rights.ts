@@ -44,6 +44,8 @@ const RIGHTS = {
   diagnostics: { verbs: ['inspect'] },
   extend: { verbs: ['view', 'extend'] },
   release: { verbs: ['view', 'release'] },
+  /** Whoever may destroy the cluster may also lock out its token. The new token is only given with `kubeconfig`. */
+  replaceToken: { verbs: ['view', 'release'] },
   /** Metadata is free text, and may contain secrets. */
   metadata: {},
   keep: {},

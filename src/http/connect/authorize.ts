@@ -8,6 +8,7 @@
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
+import { TOKEN_BYTES } from '../../core/lease/token-secret.ts'
 import { endedByOperator, whyNotReady } from '../../core/lease/trouble.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { matchesSecret } from '../auth/static-token.ts'
@@ -30,6 +31,8 @@ export interface AuthorizedAccess {
   readonly serviceAccount?: string
   /** Adds to a refusal why the cluster is down or the lease has ended. It is set only for callers who sent the lease's own token. */
   readonly explain?: (refusal: Refusal) => Refusal
+  /** Reports whether the lease's token has been replaced since. It too is set only for callers who sent that token. */
+  readonly isReplaced?: () => boolean
 }
 
 export type Authorize = (route: ConnectRoute) => Promise<AuthorizedAccess>
@@ -46,7 +49,7 @@ interface AuthorizeDeps {
 }
 
 const WRONG_TOKEN =
-  'the token is not valid for this lease: the lease has ended, or the kubeconfig is not the one made for it. `kobe list` shows your leases, `kobe lease <pool>` gets a new cluster'
+  'the token is not valid for this lease: the lease has ended, its token was replaced, or the kubeconfig is not the one made for it. `kobe list` shows your leases, `kobe lease <pool>` gets a new cluster'
 
 const wrongToken = (outcome: 'lease_not_found' | 'invalid_token'): ConnectError =>
   new ConnectError({ status: 401, message: WRONG_TOKEN, outcome })
@@ -88,12 +91,25 @@ async function admit(deps: AuthorizeDeps, lease: ClusterLease, token: string): P
   const expected = await deps.tokens.find(lease)
   const ended = expected === undefined ? await revokedOn(deps, lease, token) : undefined
   if (ended !== undefined) throw new ConnectError(unusableRefusal(ended))
-  if (!matchesSecret(token, expected)) return await asServiceAccount(deps, lease, token)
+  if (!matchesSecret(token, expected) && !(await isNewToken(deps, lease, token)))
+    return await asServiceAccount(deps, lease, token)
   const current = await deps.store.recheck(lease)
   if (usableUntil(current, deps.clock.now()) === undefined) throw new ConnectError(unusableRefusal(current))
   const access = await asAdministrator(deps, current)
-  return { ...access, explain: (refusal) => withCause(deps, access.leaseName, refusal) }
+  return {
+    ...access,
+    explain: (refusal) => withCause(deps, access.leaseName, refusal),
+    isReplaced: () => deps.tokens.isReplaced(current, token),
+  }
 }
+
+const LEASE_TOKEN = new RegExp(`^[0-9a-f]{${2 * TOKEN_BYTES}}$`)
+
+/** Reports whether a token that the cache does not know is one that another replica has just given to the lease. */
+const isNewToken = async ({ tokens, clock }: AuthorizeDeps, lease: ClusterLease, token: string): Promise<boolean> =>
+  LEASE_TOKEN.test(token) &&
+  usableUntil(lease, clock.now()) !== undefined &&
+  matchesSecret(token, await tokens.reread(lease))
 
 async function asAdministrator({ access, connect }: AuthorizeDeps, lease: ClusterLease): Promise<AuthorizedAccess> {
   const leaseName = lease.metadata.name

@@ -35,6 +35,7 @@ export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
     },
   })
   const unsubscribe = store.onAnyChange((name) => sessions.review(name))
+  const stopReviewingTokens = tokens.onChange(sessions.reviewToken)
   const proxy = createConnectProxy({
     clock,
     log,
@@ -54,6 +55,7 @@ export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
     ...proxy,
     close() {
       unsubscribe()
+      stopReviewingTokens()
       proxy.close()
     },
   }

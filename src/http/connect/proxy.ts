@@ -1,6 +1,6 @@
 /**
  * Proxies `/connect/<lease>/...` to the API server of a leased cluster, for the callers that `authorize.ts` accepts.
- * Open requests and tunnels are closed as soon as the lease ends. Each forwarded request is written to the audit log,
+ * Open requests and tunnels are closed as soon as the lease ends or their token is replaced. Each forwarded request is written to the audit log,
  * without secrets and without its query, which may contain a command.
  */
 
@@ -70,7 +70,7 @@ interface ProxiedRequest {
   passage?: AuthorizedAccess
   /** Set once the request is authorized and within the limits on open requests. */
   admitted?: true
-  /** True if the lease ended during the request. */
+  /** True if the lease ended or its token was replaced during the request. */
   ended: boolean
 }
 
@@ -79,6 +79,10 @@ const MAX_NAME_LENGTH = 253
 const MAX_PATH_LENGTH = 2000
 
 const LEASE_ENDED: Refusal = { status: 410, message: 'the lease has ended', outcome: 'expired' }
+const TOKEN_REPLACED: Refusal = { status: 401, message: "the lease's token was replaced", outcome: 'invalid_token' }
+
+const whyCut = (passage: AuthorizedAccess | undefined): Refusal =>
+  passage?.isReplaced?.() ? TOKEN_REPLACED : LEASE_ENDED
 
 export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
   return {
@@ -181,10 +185,14 @@ async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handl
     const request: OpenRequest = { leaseName: passage.leaseName, target: visit.route.target }
     const cut = (): void => {
       visit.ended = true
-      request.spdy?.fail(LEASE_ENDED.message)
+      request.spdy?.fail(whyCut(passage).message)
       visit.abort.abort()
     }
-    ends.push(sessions.open(passage.leaseName, { cut }), use.begin(passage.leaseName), deps.shutdown.track(request))
+    ends.push(
+      sessions.open(passage.leaseName, { ...passage, cut }),
+      use.begin(passage.leaseName),
+      deps.shutdown.track(request),
+    )
     const status = await handler.pass(relayOf(deps, visit, passage), request)
     metrics.connectOutcomes.inc({ outcome: 'ok' })
     audit(deps.log, 'connect', auditFields(deps, visit, visit.ended ? { status, cut: true } : { status }))
@@ -216,7 +224,7 @@ function fail(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handler, e
 }
 
 function explainedRefusal({ ended, passage }: ProxiedRequest, error: unknown): Refusal {
-  const bare = ended ? LEASE_ENDED : refusalOf(error)
+  const bare = ended ? whyCut(passage) : refusalOf(error)
   return passage?.explain?.(bare) ?? bare
 }
 

@@ -4,6 +4,8 @@ import type { Clock } from '../../kube/clock.ts'
 interface ConnectSession {
   /** Closes the connections to the client and to the cluster immediately. */
   cut(): void
+  /** Reports whether the session was opened with a token that the lease has replaced since. */
+  isReplaced?(): boolean
 }
 
 interface SessionWatch {
@@ -20,6 +22,8 @@ export interface ConnectSessions {
    * event of the lease.
    */
   review(leaseName: string): void
+  /** Closes the sessions of a lease whose token has been replaced. Call it on each cache event of the lease's token. */
+  reviewToken(leaseName: string): void
   /** Closes the open sessions of all leases. */
   closeAll(): void
   readonly size: number
@@ -63,6 +67,8 @@ export function createConnectSessions(clock: Clock, watch: SessionWatch): Connec
       } else {
         entry.sessions.add(session)
       }
+      // The token may have been replaced while the request was being authorized.
+      if (session.isReplaced?.()) session.cut()
       const opened = entry
       return () => {
         opened.sessions.delete(session)
@@ -72,6 +78,9 @@ export function createConnectSessions(clock: Clock, watch: SessionWatch): Connec
       }
     },
     review,
+    reviewToken(leaseName) {
+      for (const session of [...(entries.get(leaseName)?.sessions ?? [])]) if (session.isReplaced?.()) session.cut()
+    },
     closeAll() {
       for (const [leaseName, entry] of [...entries]) cut(leaseName, entry)
     },

@@ -12,7 +12,11 @@ export const LEASE_ERRORS = {
     'A duration is not of the form `30m`, `1.5h`, `2h30m` or `7d` (at most 365 days).',
   ),
   ttl_too_short: define(400, 'TTL too short', "The TTL is zero after applying the policy's limit."),
-  lease_not_bound: define(400, 'The lease is not in Bound phase', 'Only a Bound lease can be extended.'),
+  lease_not_bound: define(
+    400,
+    'The lease is not in Bound phase',
+    'Only a Bound lease can be extended or kept, or have its token replaced.',
+  ),
   extension_budget_exhausted: define(
     400,
     'Maximum extensions reached',
@@ -21,7 +25,7 @@ export const LEASE_ERRORS = {
   extension_too_long: define(
     400,
     'Extension would exceed maximum TTL',
-    "The new expiry would exceed the policy's `maxTtl`, counted from binding.",
+    'The new expiry would exceed the `maxTtl` of the policy or the pool, counted from binding.',
   ),
   extension_refused: define(400, 'The lease cannot be extended', 'The record of the lease is incomplete.'),
   leases_forbidden: define(
@@ -67,7 +71,7 @@ export const LEASE_ERRORS = {
   fork_refused: define(
     422,
     'The lease cannot be forked',
-    "The lease in `from` is not Bound, is of another pool or needs VerifiedDestroy, or the pool's backend cannot copy a cluster.",
+    "The lease in `from` is not Bound, is of another pool or needs VerifiedDestroy, the pool's backend cannot copy a cluster, or the caller's team is at the pool's limit.",
   ),
   quota_exhausted: define(
     429,

@@ -17,6 +17,7 @@ const ACTIONS: Readonly<Record<LeaseRight, string>> = {
   diagnostics: 'read its diagnostics',
   extend: 'extend it',
   release: 'release it',
+  replaceToken: 'replace its token',
   metadata: 'read its metadata',
   keep: 'keep it for inspection',
   stopWaiting: 'leave it in the queue',

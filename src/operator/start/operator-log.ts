@@ -58,6 +58,12 @@ export function createOperatorLog(
   }
 }
 
+/** Returns the file that `KOBE_AUDIT_LOG` names, if any. */
+export function auditFile(): string | undefined {
+  const file = processEnv()['KOBE_AUDIT_LOG']
+  return file && file !== 'off' ? resolve(file) : undefined
+}
+
 function openAuditFile(file: string): OperatorLog {
   try {
     return openLog('info', resolve(file))

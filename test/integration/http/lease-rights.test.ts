@@ -51,6 +51,8 @@ stopWaiting                     | ok   ok   403 404 403 403 403 404 404 404 401
 keepLease                       | ok   ok   403 404 403 403 403 404 404 404 401
 releaseLease                    | ok   ok   403 404 403 403 ok  404 404 404 401
 releaseLease kept               | ok   ok   403 404 403 403 ok  403 404 404 401
+replaceLeaseToken               | okKM okKM 403 404 403 403 ok  404 404 404 401
+replaceLeaseToken kept          | okKM okKM 403 404 403 403 ok  403 404 404 401
 releaseLeaseByKey               | ok   ok   403 404 404 404 404 404 404 404 401
 getLeaseDiagnostics             | ok   ok   403 404 403 403 403 ok  404 404 401
 downloadLeaseDiagnostics        | okM  okM  403 404 403 403 403 okM 404 404 401

@@ -282,7 +282,7 @@ spec:
                             - release
                           description: One verb.
                       leases:
-                        description: "Permissions on other requesters' leases in `pools`. `view`: list them, and read their state, plan and explanation, with their CI job but without credentials or other metadata. `extend`: extend them, within this rule's `maxTtl` and `maxExtensions`. `release`: end them. `extend` and `release` also need `view`. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none."
+                        description: "Permissions on other requesters' leases in `pools`. `view`: list them, and read their state, plan and explanation, with their CI job but without credentials or other metadata. `extend`: extend them, within this rule's `maxTtl` and `maxExtensions`. `release`: end them, or replace their token. `extend` and `release` also need `view`. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:

@@ -9,6 +9,7 @@ import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } fr
 import { basename, dirname, join, relative } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
+import { formatTimestamp } from '../../../api/timestamp.ts'
 import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
 import { backUpMember, damageInBackup } from '../../../backends/embedded/records/back-up-member.ts'
 import { codeOf } from '../../../base/error-code.ts'
@@ -38,8 +39,9 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
   const work = await mkdtemp(join(dirname(target), '.kobe-backup-')).catch(notWritten(path))
   try {
     const copy = stateDirAt(join(work, 'state', basename(dir.path)))
+    const backedUpAt = formatTimestamp(Date.now())
     const { leases = [], nodeWork } = await copyState(dir, copy, settings, context)
-    writeSettings(copy.settingsFile, { ...settings, leases, nodeWork })
+    writeSettings(copy.settingsFile, { ...settings, leases, nodeWork, backedUpAt })
     const damaged = await findDamage(dir, copy)
     if (damaged.length > 0 && existsSync(target))
       throw damageError(`no backup was written, so that a damaged one does not replace ${path}`, damaged)

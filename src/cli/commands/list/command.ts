@@ -2,6 +2,7 @@ import { plural } from '../../../base/plural.ts'
 import type { LeaseSummary } from '../../../client/api.ts'
 import { defineCommand } from '../../define-command.ts'
 import { isActive } from '../../leases/find-lease.ts'
+import { HOLDER_OPTIONS, holderFilter } from '../../leases/holder-options.ts'
 import { printLeases, wasTakenAway } from '../../leases/lease-table.ts'
 import type { Output } from '../../terminal/output.ts'
 
@@ -10,15 +11,19 @@ export const listCommand = defineCommand({
     ['kobe list', 'your bound and pending leases'],
     ['kobe list --all -o wide', 'include ended leases, reasons and times'],
     ['kobe list --all-users', "everybody's leases, for an administrator"],
+    ['kobe list --team payments', 'those of one team'],
   ],
   options: [
     { flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' },
     { flags: '-A, --all-users', description: "include other users' leases; needs the verb `view` under `leases`" },
+    ...HOLDER_OPTIONS,
   ],
   async run({ output, format, call }, input) {
-    const allUsers = input.options.allUsers === true
+    const isSelected = holderFilter(input)
+    const allUsers = input.options.allUsers === true || isSelected !== undefined
     const withEnded = input.options.all === true
-    const all = await call('listLeases', allUsers ? { query: { all: 'true' } } : {})
+    const listed = await call('listLeases', allUsers ? { query: { all: 'true' } } : {})
+    const all = listed.filter(isSelected ?? (() => true))
     await output.result(withEnded ? all : all.filter(isActive), (leases) => {
       if (leases.length > 0) printLeases(output, format, leases, allUsers)
       else output.hint(allUsers ? 'There are no leases.' : 'You have no leases. Create one with `kobe lease <pool>`.')

@@ -1,8 +1,9 @@
 import type { LeaseSummary } from '../../../client/api.ts'
 import { releaseLease } from '../../../client/end-lease.ts'
 import { KobeError } from '../../../client/errors.ts'
-import { type CommandContext, defineCommand } from '../../define-command.ts'
+import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
 import { isActive } from '../../leases/find-lease.ts'
+import { HOLDER_OPTIONS, holderFilter } from '../../leases/holder-options.ts'
 import {
   type Cleanup,
   cleanUp,
@@ -18,24 +19,35 @@ export const purgeCommand = defineCommand({
   details: [
     'Releases all your bound and pending leases on this endpoint and takes them out of their kubeconfigs, as `kobe release`',
     'does. Files of other endpoints and identities are kept.',
+    '',
+    'With --identity or --team, it releases the leases of that identity or team instead, in the pools that you may use. That',
+    'needs the verbs `view` and `release` under `leases` in your AccessPolicy.',
   ].join('\n'),
   examples: [
     ['kobe purge', 'release everything, after confirmation'],
     ['kobe purge --yes', 'skip the confirmation'],
     ['kobe purge --orphans-only', 'remove only the kubeconfigs of ended leases'],
+    ['kobe purge --identity ada@example.com --reason "left the company"', "someone else's leases"],
   ],
-  options: [YES_OPTION, { flags: '--orphans-only', description: 'only remove the kubeconfigs of ended leases' }],
+  options: [
+    YES_OPTION,
+    ...HOLDER_OPTIONS,
+    { flags: '--reason <text>', description: "what the holders are told, if the leases are someone else's" },
+    { flags: '--orphans-only', description: 'only remove the kubeconfigs of ended leases' },
+  ],
   async run(context, input) {
     const api = await context.api()
     const recorded = recordedFiles(context, api)
     const leases = await context.call('listLeases', {})
-    const active = leases.filter(isActive)
+    const active = ((await selectedLeases(context, input)) ?? leases).filter(isActive)
     const orphansOnly = input.options.orphansOnly === true
     if (!orphansOnly && active.length > 0 && input.options.yes !== true) await ask(context, active)
-    // Pending forks are released first, because a lease cannot be released while a fork of it is pending.
-    const isPendingFork = ({ from, phase }: LeaseSummary) => Number(from !== undefined && phase === 'Pending')
-    const ordered = active.toSorted((left, right) => isPendingFork(right) - isPendingFork(left))
-    const { released, refusal } = await releaseAll(context, orphansOnly ? [] : ordered)
+    // Pending leases are released first. They would get the clusters that come free, and a lease cannot be released while a
+    // fork of it is pending.
+    const ordered = active.toSorted(
+      (left, right) => Number(right.phase === 'Pending') - Number(left.phase === 'Pending'),
+    )
+    const { released, refusal } = await releaseAll(context, orphansOnly ? [] : ordered, stringOption(input, 'reason'))
     const orphans = await orphansAmong(api, recorded, leases)
     const cleanup = await cleanUp(context, [...filesOf(context, api, released), ...orphans])
     await show(context, released, cleanup)
@@ -45,17 +57,26 @@ export const purgeCommand = defineCommand({
   },
 })
 
+/** Returns the leases that `--identity` and `--team` select, or undefined without these options. */
+async function selectedLeases(context: CommandContext, input: CommandInput) {
+  const isSelected = holderFilter(input)
+  if (isSelected === undefined) return undefined
+  if (input.options.orphansOnly)
+    throw usageError('--orphans-only releases no leases', 'remove it, or --identity and --team')
+  return (await context.call('listLeases', { query: { all: 'true' } })).filter(isSelected)
+}
+
 /**
  * Releases the leases that the caller may release. A lease of the same identity in a pool that the caller's rule does
  * not cover is refused, which must not keep the others from being released.
  */
-async function releaseAll(context: CommandContext, leases: readonly LeaseSummary[]) {
+async function releaseAll(context: CommandContext, leases: readonly LeaseSummary[], reason: string | undefined) {
   const api = await context.api()
   const released: string[] = []
   let refusal: KobeError | undefined
   for (const { id } of leases) {
     try {
-      await releaseLease(api, id, context.signal)
+      await releaseLease(api, id, context.signal, { reason })
       released.push(id)
     } catch (error) {
       if (!(error instanceof KobeError) || error.reason !== 'pool_forbidden') throw error

@@ -11,6 +11,7 @@ import type { KubeClient } from '../../../kube/client/client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import type { RunningOperator } from '../../../operator/operator.ts'
 import type { OpenBackends } from '../../../operator/start/backends.ts'
+import { auditFile } from '../../../operator/start/operator-log.ts'
 import { endOf } from '../../../operator/tls/authority/authority.ts'
 import { refreshTls } from '../../../operator/tls/tls-refresh.ts'
 import type { PoolFile } from '../../local-kobe/pool-file.ts'
@@ -158,6 +159,7 @@ function rememberChoices({ dir, options }: UpContext, { host, storage, operator 
     seeded: true,
     namespace: options.namespace,
     flags: servingFlags(options),
+    auditLog: auditFile(),
     hostPort: Number(new URL(host.url).port),
     httpsPort: Number(new URL(operator.httpsUrl).port),
     httpPort: Number(new URL(operator.httpUrl).port),

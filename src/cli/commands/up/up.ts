@@ -113,6 +113,7 @@ async function startParts(
   requireEmbeddedHost(given, settings)
   requireIntactAuthority(dir)
   noteDroppedFlags(given, settings)
+  noteRestore(given, settings)
 
   const { log: fileLog, flush } = createOperatorLog(options.logLevel, dir.operatorLog)
   const log = printingSetupWarnings(fileLog, output)
@@ -211,15 +212,24 @@ async function startParts(
 
 function noteDroppedFlags(
   { options, context }: Pick<UpContext, 'options' | 'context'>,
-  { flags = [] }: UpSettings,
+  { flags = [], auditLog }: UpSettings,
 ): void {
   const nameOf = (flag: string) => flag.split('=')[0]
   const given = servingFlags(options).map(nameOf)
   const dropped = flags.filter((flag) => !given.includes(nameOf(flag)))
+  if (auditLog !== undefined && !processEnv()['KOBE_AUDIT_LOG']) dropped.push(`KOBE_AUDIT_LOG=${auditLog}`)
   if (dropped.length > 0)
     context.output.note(
       `warning: the last start had ${dropped.join(' ')}, and this one does not. To keep that, stop Kobe and pass it again.`,
     )
+}
+
+function noteRestore({ context }: Pick<UpContext, 'context'>, { backedUpAt }: UpSettings): void {
+  if (backedUpAt === undefined) return
+  context.output.note(
+    `warning: this state is from a backup of ${backedUpAt}. Tokens, keys, policies and leases that were revoked since then work again. ` +
+      'Revoke them again; the audit log lists the leases that were released or got a new token.',
+  )
 }
 
 /** Returns true if the folder has a CA or a serving certificate. State from Kobe's first release has only the serving certificate. */
