@@ -13,7 +13,7 @@ export function gitlabRunner(env: Variables): Runner {
     credentials() {
       const token = env['KOBE_ID_TOKEN']
       const fix = 'an AccessPolicy needs your GitLab as its issuer, the audience kobe, and a rule for this project'
-      if (token) return { fix, authorize: async () => `Bearer ${token}` }
+      if (token) return { fix, authorize: async () => `Bearer ${token}`, lastToken: () => token }
       throw new KobeError('config', 'the job has no ID token', {
         fix: 'declare KOBE_ID_TOKEN under `id_tokens`, or set KOBE_TOKEN',
       })

@@ -9,6 +9,7 @@ import { reportFailure, reportKeeping } from '../src/cli/commands/with-lease/fai
 import { isStrictCluster, reportSimulation, STRICT_FAILURES } from '../src/cli/commands/with-lease/simulation-report.ts'
 import { leaseVariables } from '../src/cli/leases/dotenv.ts'
 import { createApi, type KobeApi } from '../src/client/api.ts'
+import { credentialWarning } from '../src/client/credential-expiry.ts'
 import { keepLease, releaseAfterForks } from '../src/client/end-lease.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { accessOf, DEFAULT_IDLE_TIMEOUT, keepAlive } from '../src/client/keep-alive.ts'
@@ -97,8 +98,14 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const outputs = { kubeconfig, 'lease-id': id, cluster: bound.cluster_name ?? '', ...served }
   runner.publish(folder, { ...local, variables, outputs })
   runner.report('info', `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`)
+  reportWarnings(runner, api, bound)
+}
+
+function reportWarnings(runner: Runner, api: KobeApi, bound: UsableLease): void {
   const warning = templateWarning(bound)
   if (warning !== undefined) runner.report('warning', warning)
+  const expiring = credentialWarning(api.target, bound)
+  if (expiring !== undefined) runner.report('warning', explain(expiring))
 }
 
 function requestSwitches(runner: Runner) {

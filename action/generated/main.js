@@ -773,7 +773,8 @@ function gitlabRunner(env) {
 			const fix = "an AccessPolicy needs your GitLab as its issuer, the audience kobe, and a rule for this project";
 			if (token) return {
 				fix,
-				authorize: async () => `Bearer ${token}`
+				authorize: async () => `Bearer ${token}`,
+				lastToken: () => token
 			};
 			throw new KobeError("config", "the job has no ID token", { fix: "declare KOBE_ID_TOKEN under `id_tokens`, or set KOBE_TOKEN" });
 		},
@@ -1025,6 +1026,7 @@ function waitUntil(api, id, options, isEnough) {
 	const { signal, timeoutMs, onWaiting } = options;
 	const failIfStalled = createStallCheck(api, options);
 	let hasSeenFailure = false;
+	let pool;
 	return poll(api, {
 		signal,
 		timeoutMs,
@@ -1048,21 +1050,26 @@ function waitUntil(api, id, options, isEnough) {
 			if (ENDED_PHASES.has(lease.phase)) throw ended(lease);
 			hasSeenFailure ||= lease.reason === "Backoff";
 			await onWaiting?.(lease);
-			await failIfStalled(lease, leftMs);
+			pool = await failIfStalled(lease, leftMs) ?? pool;
 			return false;
 		},
 		timedOut: (last) => ({
 			message: `${id} was not ready in time`,
 			why: last && describeWait(last),
-			reason: hasSeenFailure && last?.reason === "Warming" ? "Backoff" : last?.reason,
+			reason: last?.reason === "Warming" ? whyWarming(pool, hasSeenFailure) : last?.reason,
 			fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`
 		})
 	});
+}
+function whyWarming(pool, hasSeenFailure) {
+	if (pool?.notice?.reason === "AddonNotStarted") return "AddonNotStarted";
+	return hasSeenFailure ? "Backoff" : "Warming";
 }
 const FIX_THE_POOL = "fix the pool, since waiting longer will not help; `kobe explain pool` shows the details";
 const ADVICE_BY_REASON = {
 	Backoff: FIX_THE_POOL,
 	Paused: FIX_THE_POOL,
+	AddonNotStarted: "fix the addon that does not start, since waiting longer will not help; `kobe explain pool` shows the details",
 	UpgradeFloor: "raise the pool's maxClusters, lower its upgradePolicy.minReadyDuringUpgrade, or leave out --fresh",
 	HostFull: "make room on the host, or allow a longer wait",
 	Quarantined: "release the quarantined members, which `kobe quarantine list` shows",
@@ -1073,12 +1080,13 @@ const ADVICE_BY_REASON = {
 const adviceAfterTimeout = ({ reason = "" }) => ADVICE_BY_REASON[reason] ?? "allow a longer wait, or enlarge the pool";
 const templateWarning = ({ id, outdated, warning }) => warning ?? (outdated && `the cluster of ${id} is outdated: ${outdated}`);
 function createStallCheck(api, { signal, timeoutMs }) {
-	let lastReason;
+	let lastCause;
 	let dueAt = 0;
 	let first;
 	return async (lease, leftMs) => {
-		if (lease.phase !== "Pending" || lease.reason === lastReason && performance.now() < dueAt) return;
-		lastReason = lease.reason;
+		const cause = `${lease.reason} ${lease.message}`;
+		if (lease.phase !== "Pending" || cause === lastCause && performance.now() < dueAt) return void 0;
+		lastCause = cause;
 		dueAt = performance.now() + STALL_CHECK_INTERVAL_MS;
 		const limits = {
 			signal,
@@ -1087,10 +1095,11 @@ function createStallCheck(api, { signal, timeoutMs }) {
 			maxRetries: 0
 		};
 		const pool = await api.call("getPool", { params: { name: lease.profile } }, limits).catch(ignoreError());
-		if (pool === void 0) return;
+		if (pool === void 0) return void 0;
 		first ??= pool;
 		const stall = stallOf(lease, first, pool, Math.min(leftMs, timeoutMs ?? 0));
 		if (stall !== void 0) throw stalledPoolError(pool, stall);
+		return pool;
 	};
 }
 function stallOf(lease, first, pool, patienceMs) {
@@ -2681,6 +2690,18 @@ function claimsOf(jwt) {
 		return {};
 	}
 }
+// src/client/credential-expiry.ts
+const USUAL_EXTENSIONS = 2;
+function credentialWarning({ token, credentials }, { id, expires_at = "", ttl = "" }) {
+	const { exp } = claimsOf(token ?? credentials?.lastToken?.() ?? "");
+	const latestEnd = Date.parse(expires_at) + USUAL_EXTENSIONS * (parseDuration(ttl) ?? 0);
+	if (typeof exp !== "number" || !(exp * 1e3 < latestEnd)) return void 0;
+	return new KobeError("config", `your token expires in ${shortDuration(Math.max(0, exp * 1e3 - Date.now()))}, and cannot be renewed`, {
+		why: `after that, the kubeconfig still works, but ${id} cannot be extended, kept after a failure or released, and it ends once it is unused for its idle timeout`,
+		fix: "if the job takes longer, give it a token that lasts as long",
+		reason: "token_expiring"
+	});
+}
 // src/client/end-lease.ts
 const RELEASE_OPTIONS = {
 	expectServer: true,
@@ -3096,8 +3117,13 @@ async function lease(runner, given, signal) {
 		outputs
 	});
 	runner.report("info", `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`);
+	reportWarnings(runner, api, bound);
+}
+function reportWarnings(runner, api, bound) {
 	const warning = templateWarning(bound);
 	if (warning !== void 0) runner.report("warning", warning);
+	const expiring = credentialWarning(api.target, bound);
+	if (expiring !== void 0) runner.report("warning", explain(expiring));
 }
 function requestSwitches(runner) {
 	const progress = logProgress(runner);

@@ -48,9 +48,17 @@ export async function runCli(io: CliIo): Promise<number> {
  */
 function withSuggestion(error: unknown, { argv, program = 'kobe' }: CliIo): unknown {
   const known = asUserError(error)
-  const isUnknownPool = error instanceof KobeError && ['pool_not_found', 'pool_forbidden'].includes(error.reason ?? '')
-  const fix = isUnknownPool && argv[0] === 'lease' && commandGuess([program, 'lease'], argv[1] ?? '', [])
-  return known && fix ? new UserError(known.message, { fix, exitCode: known.exitCode }) : error
+  const reason = error instanceof KobeError ? error.reason : undefined
+  const isUnknownPool = reason === 'pool_not_found' || reason === 'pool_forbidden'
+  const guess = isUnknownPool && argv[0] === 'lease' && commandGuess([program, 'lease'], argv[1] ?? '', [])
+  if (!known || !guess) return error
+  // The server does not say whether a forbidden pool exists, and `release` is a likely name for one.
+  const fix = reason === 'pool_forbidden' ? `${known.fix}; if ${argv[1]} is not a pool, ${guess}` : guess
+  return new UserError(known.message, {
+    why: reason === 'pool_forbidden' ? known.why : undefined,
+    fix,
+    exitCode: known.exitCode,
+  })
 }
 
 /** Rewrites `kobe help lease` to `kobe lease --help`, and a bare `kobe` to `kobe --help`. */

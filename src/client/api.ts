@@ -248,7 +248,8 @@ function tokenFix({ token, credentials, source }: ApiTarget): string {
   return `get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one; ${claims}, and a policy must cover both`
 }
 
-function claimsOf(jwt: string): Record<string, unknown> {
+/** Returns the claims of a JSON Web Token without verifying it, and none for any other token. */
+export function claimsOf(jwt: string): Record<string, unknown> {
   try {
     const claims: unknown = JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString())
     return isRecord(claims) ? claims : {}

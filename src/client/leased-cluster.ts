@@ -1,5 +1,6 @@
 /** Implements the object that `leaseCluster` returns, which keeps its lease alive until it is released. */
 import type { KobeApi } from './api.ts'
+import { credentialWarning } from './credential-expiry.ts'
 import type { JobReport } from './end-lease.ts'
 import { keepLease, releaseAfterForks } from './end-lease.ts'
 import { KobeError } from './errors.ts'
@@ -60,6 +61,8 @@ export interface LeasedCluster extends AsyncDisposable {
 
 export function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): LeasedCluster {
   const { id, profile: pool, cluster_name: clusterName = '', kubeconfig } = lease
+  const expiring = credentialWarning(api.target, lease)
+  if (expiring !== undefined) options.onTrouble?.(expiring)
   const file = writeTemporary(lease)
   const alive = keepAlive(api, lease, options)
   const remove = () =>

@@ -58,7 +58,7 @@ export interface LeaseClusterOptions {
   readonly onWaiting?: ((lease: LeaseDetail) => void) | undefined
   /**
    * Called for problems that do not end the lease. For example, a heartbeat failed and will be retried, an extension
-   * was rejected, the cluster is not ready, or an aborted request may have left a lease behind.
+   * was rejected, the cluster is not ready, your token will expire, or an aborted request may have left a lease behind.
    */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
   /** Called if the lease ends before `release`, so that the cluster can no longer be used. The error's `why` has the cause. */

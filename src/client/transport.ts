@@ -25,6 +25,8 @@ export interface Credentials {
   }): Promise<string>
   /** Called with the `Authorization` header that got a 401. If it resolves to true, the request is sent once more. */
   renew?(refused: string): Promise<boolean>
+  /** Returns the bearer token if it is the last one that this credential can give. */
+  lastToken?(): string | undefined
   /** The advice that the user gets after a 401. */
   readonly fix: string
 }

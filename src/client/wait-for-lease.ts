@@ -58,6 +58,7 @@ function waitUntil(
   const { signal, timeoutMs, onWaiting } = options
   const failIfStalled = createStallCheck(api, options)
   let hasSeenFailure = false
+  let pool: PoolView | undefined
   return poll<LeaseDetail>(api, {
     signal,
     timeoutMs,
@@ -76,24 +77,33 @@ function waitUntil(
       if (ENDED_PHASES.has(lease.phase)) throw ended(lease)
       hasSeenFailure ||= lease.reason === 'Backoff'
       await onWaiting?.(lease)
-      await failIfStalled(lease, leftMs)
+      pool = (await failIfStalled(lease, leftMs)) ?? pool
       return false
     },
     timedOut: (last) => ({
       message: `${id} was not ready in time`,
       why: last && describeWait(last),
-      // While a failing pool tries another member, the lease's reason is `Warming`. `Backoff` is reported instead, so
-      // that the user is not advised to wait longer.
-      reason: hasSeenFailure && last?.reason === 'Warming' ? 'Backoff' : last?.reason,
+      reason: last?.reason === 'Warming' ? whyWarming(pool, hasSeenFailure) : last?.reason,
       fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`,
     }),
   })
+}
+
+/**
+ * Returns the known cause of a wait for new members, so that the user is not advised to wait longer for a pool that
+ * fails. While such a pool tries another member, the lease's reason is `Warming`.
+ */
+function whyWarming(pool: PoolView | undefined, hasSeenFailure: boolean): string {
+  if (pool?.notice?.reason === 'AddonNotStarted') return 'AddonNotStarted'
+  return hasSeenFailure ? 'Backoff' : 'Warming'
 }
 
 const FIX_THE_POOL = 'fix the pool, since waiting longer will not help; `kobe explain pool` shows the details'
 const ADVICE_BY_REASON: Readonly<Record<string, string>> = {
   Backoff: FIX_THE_POOL,
   Paused: FIX_THE_POOL,
+  AddonNotStarted:
+    'fix the addon that does not start, since waiting longer will not help; `kobe explain pool` shows the details',
   UpgradeFloor: "raise the pool's maxClusters, lower its upgradePolicy.minReadyDuringUpgrade, or leave out --fresh",
   HostFull: 'make room on the host, or allow a longer wait',
   Quarantined: 'release the quarantined members, which `kobe quarantine list` shows',
@@ -117,24 +127,27 @@ export const templateWarning = ({ id, outdated, warning }: TemplateState): strin
   warning ?? (outdated && `the cluster of ${id} is outdated: ${outdated}`)
 
 /**
- * Returns a function that throws if the lease's pool is stalled or failing and so cannot serve the lease. It reads the
- * pool only when the lease's reason changes or every 10 s, so that a long queue does not double the request rate.
+ * Returns a function that throws if the lease's pool is stalled or failing and so cannot serve the lease. It reads and
+ * returns the pool only when the lease's reason or message changes or every 10 s, so that a long queue does not double the
+ * request rate.
  */
 function createStallCheck(api: KobeApi, { signal, timeoutMs }: WaitOptions) {
-  let lastReason: string | undefined
+  let lastCause: string | undefined
   let dueAt = 0
   let first: PoolView | undefined
-  return async (lease: LeaseDetail, leftMs: number): Promise<void> => {
-    if (lease.phase !== 'Pending' || (lease.reason === lastReason && performance.now() < dueAt)) return
-    lastReason = lease.reason
+  return async (lease: LeaseDetail, leftMs: number): Promise<PoolView | undefined> => {
+    const cause = `${lease.reason} ${lease.message}`
+    if (lease.phase !== 'Pending' || (cause === lastCause && performance.now() < dueAt)) return undefined
+    lastCause = cause
     dueAt = performance.now() + STALL_CHECK_INTERVAL_MS
     const limits = { signal, leftMs, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
     // Errors are ignored, because the next poll of the lease reports a missing pool, revoked access or an unreachable server.
     const pool = await api.call('getPool', { params: { name: lease.profile } }, limits).catch(ignoreError())
-    if (pool === undefined) return
+    if (pool === undefined) return undefined
     first ??= pool
     const stall = stallOf(lease, first, pool, Math.min(leftMs, timeoutMs ?? 0))
     if (stall !== undefined) throw stalledPoolError(pool, stall)
+    return pool
   }
 }
 

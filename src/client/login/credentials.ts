@@ -17,6 +17,7 @@ export function storedCredentials(path: string, target: ApiTarget, env: Environm
   return {
     fix: 'run `kobe login` again, or `kobe logout` to use a saved token',
     authorize: async (request) => await stored().authorize(request),
+    lastToken: () => stored().lastToken?.(),
     renew: async (refused) => (await stored().renew?.(refused)) === true,
   }
 }
@@ -38,6 +39,7 @@ function oidcCredentials(stored: OidcLogin, path: string): Omit<Credentials, 'fi
       if (Date.now() >= login.renewAt) await renew()
       return header()
     },
+    lastToken: () => (login.refreshToken === undefined ? login.idToken : undefined),
     async renew(refused) {
       if (refused === header() && login.refreshToken !== undefined) await renew()
       return refused !== header()

@@ -54,22 +54,18 @@ export function unstartedAddon(
   const revision = revisionOfMember(pool, status)
   if (revision === undefined || status?.specHash === pool?.workingSpecHash) return undefined
   const isCurrent = revision.number === pool?.revision
-  const first = status?.workloads?.notStarted.find(
-    ({ addon, workload }) => addon && !pool?.excusedWorkloads?.includes(workload),
-  )
+  // A member that is leased as soon as it is Ready has not been checked yet, so what its siblings showed is reported.
+  const unstarted = status?.workloads?.notStarted ?? [(isCurrent && pool.trial?.workload) || []].flat()
+  const first = unstarted.find(({ addon, workload }) => addon && !pool?.excusedWorkloads?.includes(workload))
   const state = unprovenState(pool, revision)
   if (first === undefined || state === undefined) return undefined
   const undo = isCurrent && pool.trial?.undoTo ? `; ${undoAdvice(metadata.name, pool.trial.undoTo, pool)}` : ''
   return `revision ${revision.number} of pool ${metadata.name} ${state}, and this cluster has it: addon ${first.addon}: ${describeWorkload(first)}${undo}`
 }
 
-/**
- * Describes a revision that has not been shown to work, or returns undefined if no warning is due. A pool's first
- * template causes a warning only once it has failed, because its addons are expected to be still starting.
- */
+/** Describes a revision that has not been shown to work, or returns undefined if no warning is due. */
 function unprovenState(pool: ClusterPool['status'], { number, outcome, worked }: Revision): string | undefined {
   const state = outcome === 'Failed' ? 'has failed' : 'has not worked yet'
   if (number !== pool?.revision) return worked ? undefined : state
-  if (pool.upgrade !== undefined) return state
-  return pool.trial?.failure === undefined ? undefined : 'has failed'
+  return pool.upgrade === undefined && pool.trial?.failure !== undefined ? 'has failed' : state
 }

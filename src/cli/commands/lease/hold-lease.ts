@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { parseDuration } from '../../../api/duration.ts'
 import type { KobeApi } from '../../../client/api.ts'
+import { credentialWarning } from '../../../client/credential-expiry.ts'
 import { releaseAfterForks } from '../../../client/end-lease.ts'
 import type { KobeError } from '../../../client/errors.ts'
 import { DEFAULT_IDLE_TIMEOUT, keepAlive } from '../../../client/keep-alive.ts'
@@ -25,6 +26,8 @@ export async function holdLease(
   const { output, signal } = context
   output.hint(`holding ${lease.id}; Ctrl-C releases it`)
   const onTrouble = (error: KobeError) => output.note(errorLines(error))
+  const expiring = credentialWarning(api.target, lease)
+  if (expiring !== undefined) onTrouble(expiring)
   const alive = keepAlive(api, lease, {
     idleTimeoutMs: parseDuration(idleTimeout) ?? Number.POSITIVE_INFINITY,
     onTrouble,
