@@ -9,6 +9,7 @@ export type OperatorMetrics = Readonly<ReturnType<typeof createOperatorMetrics>>
 
 export function createOperatorMetrics(registry: Registry) {
   const { counter, gauge, histogram } = metricMakers(registry)
+  const scrapes = new Set<() => void>()
   const pool = {
     poolSize: gauge(
       'kobe_pool_size',
@@ -44,6 +45,14 @@ export function createOperatorMetrics(registry: Registry) {
       ['profile'],
     ),
     queueDepth: gauge('kobe_queue_depth', 'Leases that wait for a member.', ['profile']),
+    oldestPending: gauge(
+      'kobe_lease_oldest_pending_age_seconds',
+      'Age of the oldest lease that waits for a member, or 0 if none waits.',
+      ['profile'],
+      () => {
+        for (const update of scrapes) update()
+      },
+    ),
     leaseQueueWait: histogram(
       'kobe_lease_queue_wait_seconds',
       'Time from the request for a lease until it is bound, is cancelled or expires in the queue.',
@@ -91,10 +100,22 @@ export function createOperatorMetrics(registry: Registry) {
       ['profile', 'addon', 'workload', 'pod', 'reason'],
     ),
   }
-  const gauges = [pool.poolSize, pool.queueDepth, pool.consecutiveFailures, pool.upgradeDrifted, pool.addonNotStarted]
+  const gauges = [
+    pool.poolSize,
+    pool.queueDepth,
+    pool.oldestPending,
+    pool.consecutiveFailures,
+    pool.upgradeDrifted,
+    pool.addonNotStarted,
+  ]
   return {
     ...pool,
     ...processMetrics({ counter, gauge, histogram }),
+    /** Calls `update` before each scrape, for `oldestPending`, which changes without any event. Returns a function that stops this. */
+    onScrape(update: () => void): () => void {
+      scrapes.add(update)
+      return () => scrapes.delete(update)
+    },
     /** Resets the pool gauges when this replica stops leading, because it cannot keep them current. Counters are kept. */
     clearPoolGauges(): void {
       for (const metric of gauges) metric.reset()

@@ -17,6 +17,7 @@ import { unregisterRoute } from './clusters/routes/unregister.ts'
 import { createLeaseProxy } from './connect/lease-proxy.ts'
 import type { ConnectProxy } from './connect/proxy.ts'
 import { DEFAULT_LIMITS, type HttpDeps } from './deps.ts'
+import { resolveAliases } from './leases/lease-alias.ts'
 import { createLeaseServices } from './leases/lease-services.ts'
 import { leaseRoutes } from './leases/routes/lease.ts'
 import { leaseDiagnosticsRoutes } from './leases/routes/lease-diagnostics.ts'
@@ -98,6 +99,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
   // The routes are registered as a plugin, so that they load after the OpenAPI plugin and it sees every one of them.
   app.register((scope, _options, done) => {
     leasesRoutes(scope, leases)
+    resolveAliases(scope, leases)
     leaseRoutes(scope, leases)
     leaseEventRoutes(scope, leases)
     leaseTokenRoutes(scope, leases)

@@ -362,7 +362,7 @@ export interface Operations {
   getLease: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -596,7 +596,7 @@ export interface Operations {
   extendLease: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -611,9 +611,13 @@ export interface Operations {
      */
     body: {
       /**
-       * Time to add, such as `30m`.
+       * Time to add, such as `30m`. Required, here or as `extendTtl`.
        */
-      extend_ttl: string
+      extend_ttl?: string
+      /**
+       * Alias of `extend_ttl`.
+       */
+      extendTtl?: string
       idempotencyKey?: string | null
     }
     /**
@@ -636,7 +640,7 @@ export interface Operations {
   releaseLease: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -657,7 +661,7 @@ export interface Operations {
   keepLease: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -708,7 +712,7 @@ export interface Operations {
   heartbeatLease: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -752,7 +756,7 @@ export interface Operations {
   watchLease: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -763,7 +767,7 @@ export interface Operations {
   replaceLeaseToken: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -991,7 +995,7 @@ export interface Operations {
   stopWaiting: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -1002,7 +1006,7 @@ export interface Operations {
   getLeaseDiagnostics: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -1042,7 +1046,7 @@ export interface Operations {
   downloadLeaseDiagnostics: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -1056,7 +1060,7 @@ export interface Operations {
   planLease: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -1169,7 +1173,7 @@ export interface Operations {
   explainLease: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -1455,7 +1459,7 @@ export interface Operations {
   getReceipt: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }
@@ -1639,7 +1643,7 @@ export interface Operations {
   acknowledgeReceipt: {
     params: {
       /**
-       * Id of the lease.
+       * Id of the lease, or the alias of one of your active leases.
        */
       id: string
     }

@@ -18,7 +18,7 @@ import { Binder } from './binder.ts'
 import { type Captures, createCaptures } from './diagnostics/captures.ts'
 import { executeLease } from './execute.ts'
 import { auditTransition } from './lease-audit.ts'
-import { countUse, observeLeaseMetrics } from './lease-metrics.ts'
+import { countUse, observeLeaseMetrics, observeOldestPending } from './lease-metrics.ts'
 import { observeLease } from './observe.ts'
 import { createQueueSources } from './queue-sources.ts'
 import { createQueueStatusThrottle, type QueueStatusThrottle } from './queue-status-throttle.ts'
@@ -100,7 +100,10 @@ function recordIfGone(deps: ControllerDeps, lease: ClusterLease, plan: ReturnTyp
   if ((lease.metadata.finalizers ?? []).every((name) => name === removed)) deps.caches.leases.recordDeletion(lease)
 }
 
-function recordTransition({ caches, metrics, clock, log }: ControllerDeps, { type, object, old }: Change<ClusterLease>): void {
+function recordTransition(
+  { caches, metrics, clock, log }: ControllerDeps,
+  { type, object, old }: Change<ClusterLease>,
+): void {
   if (old === undefined && isActive(object)) countUse(metrics, object, 0)
   const before = old ?? beforeMissedEnd(caches, object)
   if (before === undefined) return
@@ -127,6 +130,7 @@ function beforeMissedEnd({ instances }: ControllerDeps['caches'], lease: Cluster
 function sources({ deps, captures, throttle }: LeaseParts, controller: Controller): (() => void)[] {
   const { caches } = deps
   return [
+    deps.metrics.onScrape(() => observeOldestPending(deps)),
     captures.onDone((key) => controller.enqueue(key)),
     // Transitions are taken from the cache, because the HTTP API and kubectl also end leases.
     caches.leases.on((change) => {

@@ -6,7 +6,10 @@ import { memoize } from '../../base/memoize.ts'
 import { isFromHttp } from '../../core/access/lease-grant.ts'
 import { heldSeconds } from '../../core/lease/audit-fields.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
+import { isQueued } from '../../core/lease/queue.ts'
+import type { ControllerDeps } from '../deps.ts'
 import type { OperatorMetrics } from '../metrics.ts'
+import { PENDING } from './binder.ts'
 
 const secondsSince = (text: string | undefined, now: number): number => {
   const then = text === undefined ? undefined : parseTimestamp(text)
@@ -30,6 +33,19 @@ export function observeLeaseMetrics(
   if (is === LeasePhase.Bound) bound(metrics, before, now)
   if (is === LeasePhase.Released) ended(metrics, before, 'released', now)
   if (is === LeasePhase.Expired) ended(metrics, before, 'expired', now)
+}
+
+/** Sets the age of each pool's oldest waiting lease. */
+export function observeOldestPending({ metrics, caches, clock }: ControllerDeps): void {
+  metrics.oldestPending.reset()
+  for (const { metadata } of caches.pools.list()) {
+    const waiting = caches.leases.byIndex(PENDING, metadata.name).filter(isQueued)
+    const ages = waiting.map((lease) => secondsSince(lease.metadata.creationTimestamp, clock.now()))
+    metrics.oldestPending.set(
+      { profile: metadata.name },
+      ages.reduce((oldest, age) => Math.max(oldest, age), 0),
+    )
+  }
 }
 
 /** A team can come from a claim that callers choose, such as a repository's name, so the number of series needs a limit. */

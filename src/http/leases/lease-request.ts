@@ -8,8 +8,8 @@ import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayUsePool } from '../../core/access/rule.ts'
 import type { LeaseRequest } from '../../core/lease/admission/request.ts'
-import { ApiError } from '../errors.ts'
-import type { CreateLeaseBody } from './lease-schema.ts'
+import { ApiError, invalidRequest } from '../errors.ts'
+import type { CreateLeaseBody, ExtendLeaseBody } from './lease-schema.ts'
 
 export const DNS_LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 const MAX_KEY_LENGTH = 255
@@ -109,6 +109,15 @@ export function durationField(text: string | null | undefined, name: string): nu
       detail: `Could not parse ${name} '${shorten(text)}'. ${DURATION_HELP}`,
       field: name,
     })
+  return ms
+}
+
+/** Returns the time that an extension adds, in milliseconds. */
+export function extensionMs({ extend_ttl, extendTtl = extend_ttl }: ExtendLeaseBody): number {
+  if (extend_ttl !== undefined && extend_ttl !== extendTtl)
+    throw invalidRequest('extend_ttl', '`extend_ttl` and `extendTtl` are two names of one field; send one of them')
+  const ms = durationField(extendTtl, 'extend_ttl')
+  if (ms === undefined) throw invalidRequest('extend_ttl', 'extend_ttl is required: the time to add, such as `30m`')
   return ms
 }
 

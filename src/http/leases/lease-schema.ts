@@ -1,4 +1,4 @@
-/** Defines the request and response schemas of the lease routes. Their own fields are named in snake_case, except `idempotencyKey`. */
+/** Defines the request and response schemas of the lease routes. Their own fields are named in snake_case, except `idempotencyKey` and `extendTtl`. */
 
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
@@ -62,7 +62,8 @@ export const CreateLeaseBody = object(
 export type CreateLeaseBody = Static<typeof CreateLeaseBody>
 
 export const ExtendLeaseBody = object('An extension.', {
-  extend_ttl: text('Time to add, such as `30m`.'),
+  extend_ttl: optional(text('Time to add, such as `30m`. Required, here or as `extendTtl`.')),
+  extendTtl: optional(text('Alias of `extend_ttl`.')),
   idempotencyKey: nullable(
     text('Repeating a request with the same key adds no more time. Also accepted as the `Idempotency-Key` header.'),
   ),

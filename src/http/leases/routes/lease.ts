@@ -23,13 +23,13 @@ import { IdempotencyHeaders } from '../../server/schema.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { longPoll, waitMs } from '../../server/wait.ts'
 import { auditInspection, leaseAnswer, notePresence } from '../lease-answer.ts'
-import { durationField, idempotencyKeyOf, keyHash } from '../lease-request.ts'
+import { durationField, extensionMs, idempotencyKeyOf, keyHash } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { waitingOf } from '../lease-view.ts'
 import { leaseFor, requireRight } from '../require-right.ts'
 
-export const LeaseParams = Type.Object({ id: text('Id of the lease.') })
+export const LeaseParams = Type.Object({ id: text('Id of the lease, or the alias of one of your active leases.') })
 type Params = Static<typeof LeaseParams>
 const WaitQuery = Type.Object({
   wait: optional(text('Wait up to this long (at most `60s`) for the lease to leave Pending.')),
@@ -181,7 +181,7 @@ const limitsOf = ({ deps }: LeaseServices, { rule }: Principal, { spec }: Cluste
 async function extend(services: LeaseServices, request: FastifyRequest<ExtendRoute>) {
   const principal = services.sessions.principalOf(request)
   const lease = await leaseFor(services.store, principal, 'extend', request.params.id)
-  const ms = durationField(request.body.extend_ttl, 'extend_ttl') ?? 0
+  const ms = extensionMs(request.body)
   const key = idempotencyKeyOf(request.body, request.headers['idempotency-key'])
   const extension = { ms, policy: limitsOf(services, principal, lease), keyHash: key && keyHash(principal, key) }
   const { lease: extended, isRepeat } = await services.writes.extend(lease, extension)
