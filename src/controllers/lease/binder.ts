@@ -219,9 +219,9 @@ export class Binder {
    */
   #isAboutToLose(lease: ClusterLease): boolean {
     const assumption = this.#assumed.get(lease.metadata.uid)
-    if (assumption?.isWriting !== true || !isQueued(lease)) return false
+    if (assumption?.isWriting !== true || !isQueued(lease) || this.#hasMember(lease)) return false
     const member = this.#latest(assumption)
-    return member === undefined || !(isFree(member) || isReservedFor(member, lease))
+    return member === undefined || !isFree(member)
   }
 
   #latest({ member: { metadata } }: Assumption): ClusterInstance | undefined {
