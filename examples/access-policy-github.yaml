@@ -13,7 +13,7 @@ spec:
   # The jobs of one repository share a quota, and see each other's leases.
   identity: "{repository}"
   rules:
-    # Without this match, every repository on GitHub would be admitted.
+    # Every repository on GitHub can get a token, so Kobe needs this match.
     - match: { claim: repository_owner, value: my-org }
       pools: ["ci-*"]
       maxTtl: 2h

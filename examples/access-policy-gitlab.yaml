@@ -13,7 +13,7 @@ spec:
   # The jobs of one project share a quota, and see each other's leases.
   identity: "{project_path}"
   rules:
-    # Without this match, every project on GitLab.com would be admitted.
+    # Every project on GitLab.com can get a token, so Kobe needs this match.
     - match: { claim: namespace_path, value: my-group }
       pools: ["ci-*"]
       maxTtl: 2h
