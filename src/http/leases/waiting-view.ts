@@ -35,9 +35,13 @@ export function waitingView(
 
 /**
  * Estimates a pending lease's wait. There is no estimate if the pool is about to create a member for the lease, because
- * the outlook would wrongly assume that it waits for another lease to end.
+ * the outlook would wrongly assume that it waits for another lease to end. Nor is there one for a lease that the next free
+ * member would not go to.
  */
 function estimateFor(outlook: Outlook, lease: ClusterLease, now: number): Estimate | undefined {
-  const isMemberDue = waitingOf(lease).reason === Reason.Warming && outlook.basis.coming === 0
-  return isMemberDue ? undefined : estimateWait(outlook, lease.status?.queuePosition || 1, now)
+  const { reason } = waitingOf(lease)
+  const isMemberDue = reason === Reason.Warming && outlook.basis.coming === 0
+  return isMemberDue || reason === Reason.TeamLimit || reason === Reason.ClientSilent
+    ? undefined
+    : estimateWait(outlook, lease.status?.queuePosition || 1, now)
 }
