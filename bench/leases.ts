@@ -4,8 +4,9 @@
  *   load        -> 50 requests a second for 30 s, whatever the answers: POST to kubeconfig in hand, writes per lease, event loop
  *   churn       -> the same, each lease given back at once, so that 50 members a second are destroyed and made as well
  *   queue       -> leases wait, capacity comes, steadily and ten at once: from a Ready member to the lease that is bound to it
+ *   teams       -> load again, beside a queue of 1,000 requests of 50 teams; then capacity comes for that queue
  *   expiry      -> many leases live, some end: from `expiresAt` to Expired
- * `--baseline <commit>` compares load and burst with that commit, and exits with 1 if a figure misses `BOUNDS`.
+ * `--baseline <commit>` compares load, burst and teams with that commit, and exits with 1 if a figure misses `BOUNDS`.
  * Other arguments: `--rate`, `--seconds`, `--rounds`, `--leases` (live leases in the expiry part), `--only <part,part>`,
  * `--profile <folder>`, `--root <checkout>` (whose operator and API server are measured).
  */
@@ -17,7 +18,7 @@ import { type Bound, compareWithBaseline } from './support/beside-baseline.ts'
 import { measureBurst } from './support/lease-burst.ts'
 import { measureExpiry } from './support/lease-expiry.ts'
 import { measureLoad } from './support/lease-load.ts'
-import { measureQueue } from './support/lease-queue.ts'
+import { measureQueue, measureTeams } from './support/lease-queue.ts'
 
 const { values } = parseArgs({
   options: {
@@ -41,6 +42,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   load: (kobe, operator) => measureLoad(kobe, operator, { ...asked, churn: false }),
   churn: (kobe, operator) => measureLoad(kobe, operator, { ...asked, churn: true }),
   queue: (kobe, operator) => measureQueue(kobe, operator),
+  teams: (kobe, operator) => measureTeams(kobe, operator, { ...asked, churn: false }),
   expiry: (kobe, operator) => measureExpiry(kobe, operator, { living: Number(values.leases) }),
 }
 
@@ -67,10 +69,11 @@ async function measureAll(): Promise<void> {
 interface Printed {
   readonly load: Awaited<ReturnType<typeof measureLoad>>
   readonly burst: Awaited<ReturnType<typeof measureBurst>>
+  readonly teams: Awaited<ReturnType<typeof measureTeams>>
 }
 
 /** They guard against regressions from commit c80f35c0. */
-const BOUNDS: Readonly<Record<string, Bound>> = {
+const LOAD_BOUNDS: Readonly<Record<string, Bound>> = {
   cpuMsPerLease: { ratio: 1.1 },
   operatorCpuMsPerLease: {},
   hostCpuMsPerLease: {},
@@ -79,11 +82,27 @@ const BOUNDS: Readonly<Record<string, Bound>> = {
   refused: { value: 0 },
   p50Ms: {},
   p99Ms: { ratio: 1.1 },
+}
+
+const besideTeams = <T>(figures: Readonly<Record<string, T>>): Record<string, T> =>
+  Object.fromEntries(Object.entries(figures).map(([name, value]) => [`teams.${name}`, value]))
+
+const BOUNDS: Readonly<Record<string, Bound>> = {
+  ...LOAD_BOUNDS,
   burstMs: { ratio: 1.1 },
+  ...besideTeams({ ...LOAD_BOUNDS, readyToBoundP99Ms: { value: 100 } }),
 }
 
 function figuresOf(printed: unknown): Record<string, number> {
-  const { load, burst } = printed as Printed
+  const { load, burst, teams } = printed as Printed
+  return {
+    ...figuresOfLoad(load),
+    burstMs: burst.tookMs,
+    ...besideTeams({ ...figuresOfLoad(teams.load), readyToBoundP99Ms: teams.readyToBoundMs.p99 }),
+  }
+}
+
+function figuresOfLoad(load: Printed['load']): Record<string, number> {
   const { operatorCpuMsPerLease, hostCpuMsPerLease, cpuMsPerRelease, refused, postToKubeconfigMs } = load
   return {
     cpuMsPerLease: Math.round((operatorCpuMsPerLease + hostCpuMsPerLease) * 10) / 10,
@@ -94,7 +113,6 @@ function figuresOf(printed: unknown): Record<string, number> {
     refused,
     p50Ms: postToKubeconfigMs.p50,
     p99Ms: postToKubeconfigMs.p99,
-    burstMs: burst.tookMs,
   }
 }
 
@@ -102,7 +120,7 @@ if (values.baseline === undefined) await measureAll()
 else {
   process.exitCode = compareWithBaseline({
     name: 'leases',
-    args: ['--only', 'load,burst', '--rate', values.rate, '--seconds', values.seconds],
+    args: ['--only', 'load,burst,teams', '--rate', values.rate, '--seconds', values.seconds],
     baseline: values.baseline,
     rounds: Number(values.rounds),
     sharesScript: true,

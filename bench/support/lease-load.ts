@@ -3,6 +3,7 @@
  * - warm: every lease has a warm member and is held until all have been requested. This measures the cost of a lease.
  * - churn: each lease is released at once, and the members are continuously destroyed and replaced.
  */
+import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../src/api/v1alpha1/resources.ts'
 import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-kobe.ts'
 import { NAMESPACE, type OperatorFigures } from '../../test/support/fake-kobe/figures.ts'
@@ -91,10 +92,11 @@ async function release(operator: FakeOperator, id: string | undefined): Promise<
   if (id !== undefined) await operator.call('DELETE', `/v1/leases/${id}`)
 }
 
-/** A lease's lifecycle ends when its object is gone. */
+/** A lease's lifecycle ends when its object is gone. The leases of the pool `queue` wait beside the load on purpose. */
 async function untilNoneIsLeft({ client }: FakeKobe): Promise<void> {
+  const labelSelector = `${Label.profile}!=queue`
   await eventually('every lease is gone', 180_000, async () => {
-    const { items } = await client.list(CLUSTER_LEASES, { namespace: NAMESPACE, limit: 1 })
+    const { items } = await client.list(CLUSTER_LEASES, { namespace: NAMESPACE, labelSelector, limit: 1 })
     return items.length === 0
   })
 }

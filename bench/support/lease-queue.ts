@@ -9,6 +9,7 @@ import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-k
 import { NAMESPACE } from '../../test/support/fake-kobe/figures.ts'
 import { warmUp } from '../../test/support/fake-kobe/warm-up.ts'
 import { eventually } from '../../test/support/run.ts'
+import { type Load, measureLoad } from './lease-load.ts'
 import { until } from './open-loop.ts'
 import { summarize } from './statistics.ts'
 
@@ -17,6 +18,8 @@ const QUEUED = 200
 const STEADY = 100
 const PER_SECOND = 25
 const AT_ONCE = 10
+const TEAMS = 50
+const PER_TEAM = 20
 
 interface Bindings {
   /** The milliseconds from each Ready member to its bound lease, collected since this list was last emptied. */
@@ -48,6 +51,33 @@ export async function measureQueue(kobe: FakeKobe, operator: FakeOperator): Prom
     eventLoopDelayP99Ms: Math.round(figures.loopDelayMs.p99 * 10) / 10,
     writesByKind: figures.written,
   }
+}
+
+/**
+ * Queues 1,000 requests of 50 teams in a pool with a limit for each team. It measures the load of another pool beside
+ * that queue, and then lets members come steadily. A commit without teams sees 50 identities and no limit.
+ */
+export async function measureTeams(kobe: FakeKobe, operator: FakeOperator, load: Load) {
+  await warmUp(kobe, operator)
+  const teams = Array.from({ length: TEAMS }, (_, index) => `team-${index}`)
+  const tokens = await Promise.all(teams.map((team) => kobe.makePrincipal(team, { team })))
+  await kobe.makePool(POOL, { scaling: { minReady: 0, maxClusters: 1, queueTimeout: '1h' }, maxLeasedPerTeam: 4 })
+  for (const token of tokens) {
+    const headers = { authorization: `Bearer ${token}` }
+    await eventually(
+      'the team is admitted',
+      30_000,
+      async () => (await operator.call('GET', '/v1/leases', undefined, headers)).status === 200,
+    )
+    const ask = () => operator.call('POST', '/v1/leases', { profile: POOL, ttl: '1h' }, headers)
+    const refused = (await Promise.all(Array.from({ length: PER_TEAM }, ask))).find(({ status }) => status !== 202)
+    if (refused !== undefined) throw new Error(`a request was refused: ${JSON.stringify(refused.body)}`)
+  }
+  const beside = await measureLoad(kobe, operator, load)
+  const bindings = await followBindings(kobe)
+  const { steady } = await comeSteadily(kobe, bindings)
+  bindings.stop()
+  return { queued: TEAMS * PER_TEAM, load: beside, readyToBoundMs: { ...summarize(steady), bound: { p99: 100 } } }
 }
 
 async function followBindings(kobe: FakeKobe): Promise<Bindings> {
