@@ -40,7 +40,7 @@ rules:
     resources: [secrets]
     verbs: [get, list, watch, create, patch, delete]
   # The leases that each principal was admitted for, which makes quotas exact over several replicas; the machines of simulated nodes.
-  # Rotate and freeze triggers.
+  # Rotate and freeze triggers. The places of teams under a pool's limit.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list, watch, create, update, patch, delete]

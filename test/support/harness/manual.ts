@@ -18,6 +18,7 @@ export const RUN_IN_ORDER = [
     'ci-jobs',
     'debug-a-failed-job',
     'access',
+    'share-a-pool',
     'verified-destroy',
     'operate-a-cluster',
     'rotate-nodes',

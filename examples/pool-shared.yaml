@@ -1,0 +1,18 @@
+# Six clusters for several teams, of which one team gets at most four. See docs/guides/share-a-pool.md.
+apiVersion: kobe.kunobi.ninja/v1alpha1
+kind: ClusterPool
+metadata:
+  name: shared
+  namespace: kobe-system
+spec:
+  size: 6
+  maxClusters: 6
+  maxLeasedPerTeam: 4
+  ttl: 1h
+  maxTtl: 4h
+  upgradePolicy:
+    fallback: LastWorking
+  backend:
+    type: embedded
+  cluster:
+    version: v1.36.0
