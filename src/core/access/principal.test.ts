@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
+import { examplePolicy } from '../../../test/support/fixtures/login-policies.ts'
 import type { AccessPolicyInput } from '../../api/v1alpha1/access-policy.ts'
 import { withAccessPolicyDefaults } from '../../api/v1alpha1/defaults.ts'
-import { type AuthMethod, type Principal, principalOf, requesterOf } from './principal.ts'
+import { type AuthMethod, type Principal, principalOf, requesterOf, whyNoPrincipal } from './principal.ts'
 
 type Rules = AccessPolicyInput['spec']['rules']
 type Claims = Readonly<Record<string, unknown>>
@@ -71,4 +72,14 @@ describe('the claims stored on a lease', () => {
     const found = kept([rule('1h', 'group', 'g40')], { group: ['x'.repeat(600), ...groups] })
     expect([found?.length, found?.[0], found?.[1]]).toEqual([16, 'group=g40', 'group=g0'])
   })
+})
+
+test('a token that lacks the claim of its team is refused, so that it cannot join the team of others who lack it', () => {
+  const policy = examplePolicy('people', { issuer: 'https://login.example.com' })
+  policy.spec.rules[0]!.team = '{department}'
+  const tokenWith = (more: object) =>
+    ({ policy, method: 'oidc', claims: { email: 'ada@example.com', groups: ['developers'], ...more } }) as const
+  expect(principalOf(tokenWith({ department: 'payments' }))?.team).toBe('payments')
+  expect(principalOf(tokenWith({}))).toBeUndefined()
+  expect(whyNoPrincipal(tokenWith({}))).toBe('the claim `department` is missing')
 })

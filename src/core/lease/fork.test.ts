@@ -108,3 +108,9 @@ test('a fresh fork of an outdated cluster is refused', () => {
   expect(JSON.stringify(leasePlan({ lease, pool, instances: [original] }))).toContain('built from an earlier template')
   expect(JSON.stringify(leasePlan({ pool, instances: [original] }))).not.toContain('ForkFailed')
 })
+
+test('a queued fork ends once its team has all its clusters, because it keeps its source from being released', () => {
+  const phaseWith = (isFull: boolean) =>
+    leasePlan({ pool: aPool({ maxLeasedPerTeam: 1 }), team: { isFull, vacancy: undefined } }).status.phase
+  expect([phaseWith(true), phaseWith(false)]).toEqual(['Released', 'Pending'])
+})

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { aLease, SECOND, T0 } from '../../../test/support/fixtures/builders.ts'
-import { ownerOf } from '../access/owner.ts'
+import { ownerOf, teamOf } from '../access/owner.ts'
 import { positionToRecord, queueOrder } from './queue.ts'
 
 const waiting = (name: string, requester: string, second = 0, priority = 50) =>
@@ -84,5 +84,28 @@ describe('positionToRecord', () => {
     }
     expect(recorded).toBe(1)
     expect(writes).toBeLessThanOrEqual(13)
+  })
+})
+
+describe('teams', () => {
+  const of = (team: string, name: string, identity: string, second: number) =>
+    aLease({ name, createdAt: T0 + second * SECOND, spec: { requester: { type: 'ci', identity, team } } })
+
+  test('take turns, and so do the identities within each', () => {
+    const queue = [
+      of('shop', 'cart1', 'cart', 0),
+      of('shop', 'cart2', 'cart', 1),
+      of('shop', 'till1', 'till', 2),
+      of('shop', 'till2', 'till', 3),
+      of('search', 'index1', 'index', 4),
+      of('search', 'index2', 'index', 5),
+    ]
+    expect(names(queueOrder(queue))).toEqual(['cart1', 'index1', 'till1', 'index2', 'cart2', 'till2'])
+    const served = new Map([teamOf(queue[0]!), ownerOf(queue[0]!)].map((party) => [party, T0]))
+    expect(names(queueOrder(queue, served))).toEqual(['index1', 'till1', 'index2', 'cart1', 'till2', 'cart2'])
+  })
+
+  test('are not joined by an identity of the same name', () => {
+    expect(teamOf(waiting('a', 'shop'))).not.toBe(teamOf(of('shop', 'b', 'cart', 0)))
   })
 })

@@ -20,7 +20,9 @@ test.runIf(needs('kubectl'))(
     const kobe = createTestKobe()
     onTestFinished(() => kobe.dispose())
     const inLease = (line: string) => kubectl(join(kobe.dir, 'lease.yaml'), line.split(' '))
+    kobe.env['KOBE_AUDIT_LOG'] = 'audit.log'
     await kobe.up(['--metrics-auth'])
+    delete kobe.env['KOBE_AUDIT_LOG']
     const { id } = await kobe.json<{ id: string }>('lease', 'ci-small', '--name', 'mine', '--kubeconfig', 'lease.yaml')
     await inLease('create configmap before')
     const expiresAt = new Date(Date.now() + 20_000).toISOString()
@@ -42,6 +44,7 @@ test.runIf(needs('kubectl'))(
     const started = await shellOk(kobe, `exec 2>&1; ${step('Restore the state directory')}`)
     expectPrinted(blockUnder(GUIDE, 'Restore the state directory'), started)
     expect(started).toMatch(new RegExp(`the last start had --metrics-auth.*keeps 1 lease.*${id} of local-admin`, 's'))
+    expect(started).toMatch(/KOBE_AUDIT_LOG=\S+audit.log.*from a backup of .* work again/s)
     const names = await eventually('the cluster answers', 60_000, () => inLease('get configmaps -o=name'))
     expect(names.trim().split('\n')).toEqual(['configmap/before', 'configmap/kube-root-ca.crt'])
     await inLease('create configmap after')
@@ -49,7 +52,10 @@ test.runIf(needs('kubectl'))(
 
     await kobe.cliOk('down')
     rmSync(join(kobe.stateDir, 'tls'), { recursive: true })
-    await kobe.cliOk('up', '--detach')
+    expect(await kobe.cli('up', '--detach')).toMatchObject({
+      code: 0,
+      stderr: expect.not.stringContaining('from a backup of'),
+    })
     expect(await kobe.cli('doctor')).toMatchObject({ code: 14, stdout: expect.stringContaining(id) })
     expect((await kobe.cli('down', '--purge')).stderr).toContain(`${id} of local-admin`)
   },

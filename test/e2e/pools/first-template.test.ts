@@ -65,6 +65,18 @@ describe.runIf(needs('kubectl'))('a pool tells the truth', { timeout: 300_000 },
     expect(await attention()).toEqual([])
   })
 
+  test('a job is told of an addon that has not started, long before the first template has failed', async () => {
+    await world.apply(poolManifest('first', shop('stuck', { hasPod: true })))
+    await until(
+      'the addon is seen to fail',
+      () => findCondition(world.status('first')?.conditions, 'Notice')?.reason === 'AddonNotStarted',
+    )
+    expect(await world.kobe.cli('with-lease', 'first', '--', 'true')).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/warning: revision 1 of pool first has not worked yet.*ImagePull/),
+    })
+  })
+
   test("the control characters of an addon's name reach neither the metrics nor the conditions", async () => {
     const [addon] = shop('stuck', { hasPod: true }).addons
     await world.apply(poolManifest('red', { addons: [{ ...addon, name: 'x\u001b[31mRED\u0007\r' }] }))

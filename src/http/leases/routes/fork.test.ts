@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/harness/http-world.ts'
-import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
+import { CLUSTER_LEASES, CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
 
 let world: HttpWorld
 let id: string
@@ -85,4 +85,23 @@ test('a fork that has its member gets no estimate from the queue', async () => {
   expect(await estimateWith({ phase: 'Pending' })).toBeUndefined()
   // The pool's outlook is cached for a moment, and may be older than the first lease's binding.
   await expect.poll(() => estimateWith({ binding: null }), { timeout: 10_000 }).toBeGreaterThan(0)
+})
+
+test("a fork is refused at once while the caller's team has all its clusters", async () => {
+  const limit = (maxLeasedPerTeam: number) =>
+    world.kube.patch(
+      CLUSTER_POOLS,
+      { name: 'a', namespace: NAMESPACE },
+      { type: 'merge', body: { spec: { maxLeasedPerTeam } } },
+    )
+  await limit(1)
+  await world.synced()
+  expect((await post({ from: id })).body).toMatchObject({
+    reason: 'fork_refused',
+    detail: expect.stringContaining('may hold 1 cluster of this pool'),
+  })
+  expect((await post({ pool: 'a' })).status).toBe(202)
+  await limit(2)
+  await world.synced()
+  expect((await post({ from: id })).status).toBe(202)
 })
