@@ -7,14 +7,8 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { teamOf } from '../../core/access/owner.ts'
 import type { Allowance } from '../../core/lease/assign.ts'
 import { isActive, isPending } from '../../core/lease/lease-state.ts'
-import {
-  countHolding,
-  keyOfPlace,
-  placeKey,
-  type TeamStanding,
-  takerOf,
-  vacancies,
-} from '../../core/lease/team-limit.ts'
+import type { TeamStanding } from '../../core/lease/observed.ts'
+import { countHolding, keyOfPlace, placeKey, takerOf, vacancies } from '../../core/lease/team-limit.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fenceOf } from '../../kube/fenced-patch.ts'

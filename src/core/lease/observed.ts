@@ -8,7 +8,6 @@ import type { Inspection } from '../cleanup/inspection.ts'
 import type { CaptureState } from './diagnostics.ts'
 import type { LastServed } from './queue.ts'
 import type { LastProbe, QueueView } from './queue-view.ts'
-import type { TeamStanding } from './team-limit.ts'
 
 /**
  * The instance that the lease's `status.binding` names, matched by UID. The cached instance is trusted if it has this
@@ -19,6 +18,14 @@ export type BoundInstance =
   | { readonly state: 'none' }
   | { readonly state: 'found'; readonly instance: ClusterInstance }
   | { readonly state: 'absent' }
+
+/** What the planner knows about the team of a Pending lease that has no place yet. */
+export interface TeamStanding {
+  /** Whether leases that have not ended hold all of the team's clusters. */
+  readonly isFull: boolean
+  /** The place for this lease, or undefined if none is left. `orphan` has that place's name but no lease, and must go first. */
+  readonly vacancy: { readonly number: number; readonly orphan: ConfigMap | undefined } | undefined
+}
 
 export interface LeaseObserved {
   /** A message that names the missing fields and the upgrade command. It is set while an outdated CRD prunes status fields. */

@@ -20,15 +20,7 @@ import { sha256Hex } from '../../base/sha256.ts'
 import { teamOf } from '../access/owner.ts'
 import type { LeaseAction } from './action.ts'
 import { isActive, isOver, isPending } from './lease-state.ts'
-import type { LeaseObserved } from './observed.ts'
-
-/** What the planner knows about the team of a Pending lease that has no place yet. */
-export interface TeamStanding {
-  /** Whether leases that have not ended hold all of the team's clusters. */
-  readonly isFull: boolean
-  /** The place for this lease, or undefined if none is left. `orphan` has that place's name but no lease, and must go first. */
-  readonly vacancy: { readonly number: number; readonly orphan: ConfigMap | undefined } | undefined
-}
+import type { LeaseObserved, TeamStanding } from './observed.ts'
 
 /** Returns the key that all places of one team in one pool share. With the UID, a new pool of the same name starts empty. */
 export const placeKey = (pool: ClusterPool, lease: ClusterLease): string => `${pool.metadata.uid} ${teamOf(lease)}`
