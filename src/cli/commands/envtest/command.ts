@@ -19,7 +19,7 @@ export const envtestCommand = defineCommand({
   details: [
     "Kobe's API server takes the place of the kube-apiserver and etcd that controller-runtime's envtest starts, also if a Makefile sets",
     'KUBEBUILDER_ASSETS. Each envtest.Environment gets its own server, which ends with the test. As in envtest, no controllers run',
-    'by default. No running Kobe is needed. If kobe gets SIGKILL, the tests keep running, and the next run removes its temporary folder.',
+    'by default. No running Kobe is needed.',
     '',
     'A server does not start with a flag that it cannot honour. kobe names the flag when the command has ended, and warns if no',
     'server was started at all. With --require-server, that is an error.',
