@@ -152,12 +152,14 @@ test('leases that end while no operator runs are counted once, and only until th
   await world.release(released)
   world.clock.skip(90 * SECOND)
   await world.start()
+  const ends = () => world.logs.filter(({ message }) => message === 'lease.ended').map(({ fields }) => fields)
   await world.until('both have let go', () => world.inPhase('a', 'Leased').length === 0)
+  // An end is counted from its watch event, which can arrive after the member has been recycled.
+  await expect.poll(ends).toHaveLength(2)
   await world.operator().crash()
   await world.start()
   await world.quiet()
-  const ends = world.logs.filter(({ message }) => message === 'lease.ended').map(({ fields }) => fields)
-  expect(ends).toMatchObject([
+  expect(ends()).toMatchObject([
     { lease: released, team: 'shop', heldSeconds: 90 },
     { lease: expired, team: 'cart', heldSeconds: 120 },
   ])
