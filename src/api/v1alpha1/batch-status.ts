@@ -23,6 +23,7 @@ export const FAILURE = {
 
 const BatchNodeSchema = object('One node of the batch.', {
   name: name('Node name, or the machine name if it has no Node.', { maxLength: 253 }),
+  startedAt: optional(timestamp("When the node's turn began, if that was later than the start of its batch.")),
   bootId: optional(
     name("The node's boot ID when the batch began. A different ID proves a restart.", { maxLength: 64 }),
   ),

@@ -16,7 +16,7 @@ import type { ClusterNode, NodesObserved } from '../../core/nodes/model.ts'
 import { successorWait } from '../../core/nodes/run/drain-overrides.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
-import { batchDeadline, isForced, momentOf, runFacts } from '../../core/nodes/state/run-facts.ts'
+import { deadlineOf, isForced, momentOf, runFacts } from '../../core/nodes/state/run-facts.ts'
 import { BY_NODE, podsToPlanWith } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import type { ControllerDeps } from '../deps.ts'
@@ -180,7 +180,7 @@ export class Drains {
         ...drain,
         startedAt: Math.max(drain.startedAt, restartedAt),
         operationDeadline:
-          facts && (soakSeconds > 0 || awaitsNodeSince) ? batchDeadline(facts) : drain.operationDeadline,
+          facts && (soakSeconds > 0 || awaitsNodeSince) ? deadlineOf(facts, name) : drain.operationDeadline,
         policy: { ...drainPolicyOf(context), ...drain.overrides },
         unservedClaims:
           movedClaims && drain.overrides?.awaitSuccessors

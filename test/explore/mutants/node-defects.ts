@@ -226,8 +226,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a batch has no deadline',
     breaks: 'C23',
     file: `${NODES}/run/plan-batch.ts`,
-    find: 'facts.now < batchDeadline(facts)',
-    replace: 'facts.now < batchDeadline(facts) * 2',
+    find: 'facts.now < deadlineOf(facts)',
+    replace: 'facts.now < deadlineOf(facts) * 2',
     worlds: ['nodes-never-back'],
   },
   {

@@ -11,7 +11,7 @@ import { drainPolicyOf } from '../../../src/core/nodes/limits/drain-policy.ts'
 import { workloadOf } from '../../../src/core/nodes/limits/workload.ts'
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
 import { drainOverrides, successorWait } from '../../../src/core/nodes/run/drain-overrides.ts'
-import { batchDeadline, drainStart, runFacts } from '../../../src/core/nodes/state/run-facts.ts'
+import { deadlineOf, drainStart, runFacts } from '../../../src/core/nodes/state/run-facts.ts'
 import type { SchedulingFacts } from '../../../src/core/placement/model.ts'
 import { T0 } from '../../support/fixtures/builders.ts'
 import { placementPod } from '../../support/fixtures/placement.ts'
@@ -144,7 +144,7 @@ export function drainOf(observed: NodesObserved, name: string, now: number): Dra
       budgets,
       policy: { ...drainPolicyOf(observed), ...drainOverrides(facts, member) },
       startedAt: drainStart(facts),
-      operationDeadline: batchDeadline(facts),
+      operationDeadline: deadlineOf(facts),
       memory: new Map(),
     },
     now,

@@ -1933,6 +1933,10 @@ spec:
                                 minLength: 1
                                 maxLength: 253
                                 type: string
+                              startedAt:
+                                description: When the node's turn began, if that was later than the start of its batch.
+                                format: date-time
+                                type: string
                               bootId:
                                 description: The node's boot ID when the batch began. A different ID proves a restart.
                                 minLength: 1

@@ -19,6 +19,7 @@ import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
 import type { ClusterNode } from '../model.ts'
+import { isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { kindKey, podsOfOtherOwners, servesForOtherOwner } from './other-owners.ts'
@@ -225,12 +226,11 @@ export const budgetsCovering = ({ observed: { scheduling } }: RunFacts, pod: Tri
 
 /** Returns the nodes of the batch that are still to be drained, whether they are Ready or not. */
 export const nodesToDrain = ({ batch, byName }: RunFacts): ClusterNode[] =>
-  (batch?.nodes ?? []).flatMap(({ name, bootId, failed, skipped, withdrawn }) => {
-    const member = byName.get(name)
+  (batch?.nodes ?? []).flatMap((entry) => {
+    const member = byName.get(entry.name)
     const stage = member?.machine?.command?.stage
-    const isUnchanged = stage === undefined ? member?.node?.bootId === bootId : stage === 'Due'
-    const isLeaving = (failed ?? skipped ?? withdrawn) === undefined && isUnchanged
-    return member !== undefined && isLeaving ? member : []
+    const isUnchanged = stage === undefined ? member?.node?.bootId === entry.bootId : stage === 'Due'
+    return member !== undefined && isUnchanged && !isStaying(entry) ? member : []
   })
 
 /**

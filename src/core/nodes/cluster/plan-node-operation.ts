@@ -29,6 +29,7 @@ import { planRetirement } from '../retire/plan-retirement.ts'
 import { withGuardedTargets } from '../run/beside-autoscalers.ts'
 import { withUncordonsNamed } from '../run/lost-cordons.ts'
 import { withRoom } from '../run/make-room.ts'
+import { RESTART } from '../run/node-step.ts'
 import { operationStatus } from '../run/operation-status.ts'
 import { planBatch } from '../run/plan-batch.ts'
 import { planNext } from '../run/plan-next.ts'
@@ -121,7 +122,7 @@ function planHeld(facts: RunFacts): Step {
 }
 
 const planInPlace = (facts: RunFacts): Step =>
-  facts.batch === undefined ? planNext(facts) : planBatch(facts, facts.batch)
+  facts.batch === undefined ? planNext(facts) : planBatch(facts, facts.batch, RESTART)
 
 const PLANNERS: Readonly<Record<Way, (facts: RunFacts) => Step>> = {
   Update: planInPlace,

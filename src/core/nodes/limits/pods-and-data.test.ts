@@ -283,10 +283,9 @@ describe('local data', () => {
   test('that appears after the drain still stops a scale-down', () => {
     const options = removing({ removingSince: NOW })
     expect(pass(held({}, options, drained)).kinds).toEqual(['TerminateMachine'])
-    expect(pass(held({ volumes: data.volumes }, options, drained)).lock?.outcome).toMatchObject({
-      phase: 'Failed',
-      reason: 'LocalData',
-    })
+    expect(pass(held({ volumes: data.volumes }, options, drained)).lock?.batch?.nodes).toMatchObject([
+      { failed: { reason: 'LocalData' } },
+    ])
   })
 
   test('is not lost by taking both of its replicas in one batch', () => {

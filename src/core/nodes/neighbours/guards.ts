@@ -181,7 +181,7 @@ export function excludingDaemons(facts: RunFacts, { name, node }: ClusterNode): 
  */
 export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: ClusterNode): NextStep | undefined {
   const action = node && guardNode(node, ['loadBalancers'])
-  if (action !== undefined) return { step: 'Draining', beforeStop: true, action }
+  if (action !== undefined) return { step: 'Draining', action }
   const { loadBalancers, excludedAt } = node?.guards ?? {}
   if (!node?.ready || loadBalancers !== 'ours' || excludedAt === undefined) return undefined
   const byDefault = observed.scheduling?.services?.some((one) => one.spec?.type === 'LoadBalancer')
@@ -190,5 +190,5 @@ export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: 
   const delayMs = parseDuration(spec.drain.loadBalancerDelay ?? byDefault) ?? 0
   if (delayMs === 0 || now >= excludedAt + delayMs) return undefined
   const waits = `load balancers get ${formatDuration(delayMs)} to take it out (drain.loadBalancerDelay)`
-  return { step: 'Draining', beforeStop: true, waits }
+  return { step: 'Draining', waits }
 }

@@ -12,6 +12,7 @@ import { holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode } from '../model.ts'
 import { AUTOSCALER_GUARDS, guardNode } from '../neighbours/guards.ts'
 import type { MachineFailure, NewMachine, ScalingGroupFacts } from '../provider-facts.ts'
+import type { Supply } from '../run/course.ts'
 import { askProvider, isPermanent } from '../run/machine-step.ts'
 import { terminateMachine } from '../run/terminate.ts'
 import { lastFailure, type NodeAction, type ProviderAction } from '../state/action.ts'
@@ -29,10 +30,12 @@ import {
   successorOf,
   surgeOf,
 } from '../state/ledger.ts'
+import { isStaying, oldMemberOf } from '../state/node-progress.ts'
 import { launchedAtOf } from '../state/out-of-date.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import {
-  batchDeadline,
+  ageLimitOf,
+  deadlineOf,
   differs,
   momentOf,
   PROVIDER_PATIENCE_MS,
@@ -40,22 +43,6 @@ import {
   reasonsToUpdate,
 } from '../state/run-facts.ts'
 import { withLeadingV } from '../state/version.ts'
-import { isStaying, launchLimits, oldMemberOf } from './old-node-step.ts'
-
-export interface Supply {
-  readonly actions: readonly NodeAction[]
-  /**
-   * A message that says what the batch waits for. It is absent once every replacement that is due is in service, and
-   * may be absent if `failure` is set.
-   */
-  readonly waits?: string | undefined
-  /**
-   * What the replacement of each old node waits for, by the name of the old node. The map is absent if a scaling group
-   * launches the machines.
-   */
-  readonly waitsByNode?: ReadonlyMap<string, string | undefined> | undefined
-  readonly failure?: Problem | undefined
-}
 
 /**
  * How long a batch waits for a scaling group to launch a machine before a permanent launch failure fails the batch. The
@@ -194,6 +181,15 @@ function awaitService(facts: RunFacts, member: ClusterNode, group: string): Supp
   return { actions: [], failure: { reason: NodeReason.WrongGroup, message } }
 }
 
+/**
+ * Returns the earliest creation time that a scaling group's new machines may have, if the operation replaces machines
+ * by age. A group may keep machines in reserve, which can be as old as those that they replace.
+ */
+export function launchLimits(facts: RunFacts): { readonly createdSince?: number } {
+  const createdSince = ageLimitOf(facts)
+  return createdSince === undefined || !facts.observed.capabilities.scalingGroups ? {} : { createdSince }
+}
+
 function launchedByGroup(facts: RunFacts, batch: Batch, group: ScalingGroupFacts): Supply {
   const base = surgeOf(facts.observed, group.name)?.size ?? group.size
   const size = base + batch.nodes.filter((entry) => !isStaying(entry) && isAlive(oldMemberOf(facts, entry))).length
@@ -220,12 +216,12 @@ function awaitLaunch(facts: RunFacts, batch: Batch, group: ScalingGroupFacts): S
     momentOf(batch.startedAt, 0),
     ...batch.nodes.map((entry) => momentOf(entry.terminateRequestedAt, 0)),
   )
-  const isOverdue = facts.now >= Math.min(since + LAUNCH_PATIENCE_MS, batchDeadline(facts))
+  const isOverdue = facts.now >= Math.min(since + LAUNCH_PATIENCE_MS, deadlineOf(facts))
   const hasFailed = isOverdue && group.failure !== undefined && isPermanent(group.failure)
   return hasFailed ? { actions: [], failure: problem } : { actions: [], waits: problem.message }
 }
 
-export const launchProblem = ({ name, failure }: ScalingGroupFacts): Problem =>
+const launchProblem = ({ name, failure }: ScalingGroupFacts): Problem =>
   failure === undefined
     ? { reason: NodeReason.Provisioning, message: `group ${name} has yet to launch a machine` }
     : providerProblem(`group ${name} cannot launch a machine`, failure)
@@ -247,4 +243,10 @@ export function cancelFailedLaunches({ observed, lock, now }: RunFacts): Provide
     return size < group.size ? [{ kind: 'UpdateGroup', group: group.name, update: { size } }] : []
   })
   return [...terminations, ...resizes].filter((action) => lastFailure(observed, action)?.code !== 'Refused')
+}
+
+/** Returns a problem if a scaling group has fewer machines than its normal size, because the missing machines count as unavailable too. */
+export function belowSize({ observed }: RunFacts, name: string, machines: number): Problem[] {
+  const group = scalingGroupOf(observed, name)
+  return group !== undefined && machines < baseSize(observed, group) ? [launchProblem(group)] : []
 }

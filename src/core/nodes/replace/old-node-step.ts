@@ -1,5 +1,5 @@
 /**
- * Plans the next step of a node that is being replaced. The steps are:
+ * The course of a node that is replaced. The steps are:
  *
  * 1. Annotate the node with its boot ID, cordon it and drain it.
  * 2. Wait for load balancers, and for the checks of `before-removal.ts`.
@@ -11,54 +11,74 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
+import type { Batch, BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { preflight } from '../batches/preflight.ts'
 import { etcdUnknown, holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode, EtcdMemberFacts } from '../model.ts'
 import { labelNode } from '../neighbours/node-labels.ts'
-import { beforeRemoval } from '../run/before-removal.ts'
-import { drainStep, isAbandoned } from '../run/drain-step.ts'
-import { beforeCordon } from '../run/hook-steps.ts'
+import { BEFORE_REMOVAL } from '../run/before-removal.ts'
+import type { Course } from '../run/course.ts'
+import { drainStep } from '../run/drain-step.ts'
 import { askProvider } from '../run/machine-step.ts'
-import { markAndCordon, mayStillGoDown } from '../run/node-step.ts'
+import { cordon, mayStillGoDown } from '../run/node-step.ts'
 import { deleteNode, terminateMachine } from '../run/terminate.ts'
 import { type MachineAction, releaseNode } from '../state/action.ts'
-import { isAlive, surgeOf } from '../state/ledger.ts'
-import { isHeld } from '../state/node-progress.ts'
-import { ageLimitOf, type RunFacts } from '../state/run-facts.ts'
+import { afterTerminations, isAlive, settledLedger, surgeOf } from '../state/ledger.ts'
+import { isHeld, isStaying, oldMemberOf } from '../state/node-progress.ts'
+import type { Problem } from '../state/problem.ts'
+import { deadlineOf, differs, isServing, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
+import { belowSize, launchLimits, othersInGroup, supplyOf } from './new-machines.ts'
 
-/**
- * Returns the node of a batch entry, or undefined once it is gone. The machine ID is compared too, because a cloud may
- * give the old node's name to another machine.
- */
-export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode): ClusterNode | undefined {
-  const member = byName.get(name)
-  return member?.machine === undefined || member.machine.id === machineId ? member : undefined
+export const REPLACEMENT: Course = {
+  fate: 'Replaced',
+  memberOf: oldMemberOf,
+  supply: supplyOf,
+  before: [cordon, drainAndLabel, ...BEFORE_REMOVAL],
+  commit(facts, member, entry) {
+    const step = hostsEtcd(facts) ? 'LeavingEtcd' : 'Terminating'
+    if (member?.machine === undefined || entry.terminateRequestedAt === undefined)
+      return { step, change: { terminateRequestedAt: formatTimestamp(facts.now) } }
+    const { id } = member.machine
+    return hostsEtcd(facts) ? leaveEtcd(facts, entry.name, id) : terminate(facts, member, id)
+  },
+  after(facts, member, entry) {
+    if (member?.machine === undefined || !isAlive(member)) return afterTermination(facts, entry, member)
+    // A member that has left etcd cannot rejoin, so failing preflight checks must not pause its termination.
+    const hasLeftEtcd =
+      hostsEtcd(facts) && facts.observed.etcd !== undefined && etcdMemberOf(facts, entry) === undefined
+    return hasLeftEtcd && entry.terminateRequestedAt !== undefined
+      ? terminate(facts, member, member.machine.id)
+      : undefined
+  },
+  cleanUp(facts, member, entry) {
+    if (member?.machine !== undefined && isAlive(member))
+      return returnToService(entry, { member, machine: member.machine })
+    const next = afterTermination(facts, entry, member)
+    return next.done || facts.now < deadlineOf(facts, entry.name) ? next : { step: 'Failed', settled: true }
+  },
+  pauses,
+  // The recorded surge is reduced by the terminated machines. A machine that an autoscaler added during the batch would
+  // otherwise be taken for leftover surge.
+  close({ observed, batch }, views) {
+    const terminated = views.filter(({ entry, member }) => entry.terminateRequestedAt !== undefined && !isAlive(member))
+    const machineIds = terminated.flatMap(({ entry }) => entry.machineId ?? [])
+    return settledLedger(afterTerminations(observed, batch?.group ?? '', machineIds))
+  },
 }
 
-export const isStaying = ({ failed, skipped, withdrawn }: BatchNode): boolean =>
-  (failed ?? skipped ?? withdrawn) !== undefined
-
-export function oldNodeStep(facts: RunFacts, entry: BatchNode): StepView {
-  const member = oldMemberOf(facts, entry)
-  return { entry, member, ...nextStep(facts, entry, member) }
-}
-
-function nextStep(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
-  const machine = member?.machine
-  if (member === undefined || machine === undefined || !isAlive(member)) return afterTermination(facts, entry, member)
-  const on = { member, machine }
-  if (isStaying(entry)) return returnToService(entry, on)
-  const hasLeftEtcd = hostsEtcd(facts) && facts.observed.etcd !== undefined && etcdMemberOf(facts, entry) === undefined
-  // A member that has left etcd cannot rejoin. So its termination is not marked `beforeStop`, and failing preflight
-  // checks do not pause it.
-  if (hasLeftEtcd && entry.terminateRequestedAt !== undefined) return terminate(facts, on.member, on.machine.id)
-  const next = evacuate(facts, entry, member) ?? beforeRemoval(facts, entry, member) ?? retire(facts, entry, on)
-  // A cancelled or superseded rotation does not wait for pods that may never be Ready, and returns the drained node instead.
-  const givesUp = next.forPods && next.action === undefined && isAbandoned(facts)
-  return { ...(givesUp ? { step: 'Skipped', change: { withdrawn: true } } : next), beforeStop: true }
+function pauses(facts: RunFacts, batch: Batch, views: readonly StepView[]): Problem[] {
+  // A replacement that is still booting is treated as part of the batch, so that it and its terminated predecessor
+  // count as one unavailable node.
+  const vacancies = batch.surge ? 0 : views.filter(({ member }) => !isAlive(member)).length
+  const others = othersInGroup(facts, batch)
+  const booting = others.filter((member) => !isServing(member) && !differs(facts, member)).slice(0, vacancies)
+  return [
+    ...preflight(facts, [...views.flatMap(({ member }) => member ?? []), ...booting]),
+    ...belowSize(facts, batch.group, others.length - booting.length + views.length),
+  ]
 }
 
 function hostsEtcd(facts: RunFacts): boolean {
@@ -71,35 +91,14 @@ const etcdMemberOf = ({ observed }: RunFacts, entry: BatchNode): EtcdMemberFacts
     machineId === undefined ? name === entry.name : machineId === entry.machineId,
   )
 
-/** Returns the next step of cordoning and draining the node, or undefined once it is drained. */
-function evacuate(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
-  const { node } = member
-  if (node === undefined) return undefined
-  const cordon = beforeCordon(facts, member) ?? markAndCordon(facts, entry, node)
-  if (cordon !== undefined) return cordon
+function drainAndLabel(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const drain = drainStep(facts, member)
-  const action = labelNode(node, drain === undefined ? 'drained' : 'draining')
+  const action = member.node && labelNode(member.node, drain === undefined ? 'drained' : 'draining')
   return action === undefined ? drain : { step: 'Draining', action }
-}
-
-function retire(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
-  const step = hostsEtcd(facts) ? 'LeavingEtcd' : 'Terminating'
-  if (entry.terminateRequestedAt === undefined)
-    return { step, change: { terminateRequestedAt: formatTimestamp(facts.now) } }
-  return hostsEtcd(facts) ? leaveEtcd(facts, entry.name, on.machine.id) : terminate(facts, on.member, on.machine.id)
 }
 
 const leaveEtcd = (facts: RunFacts, node: string, machineId: string): NextStep =>
   providerStep(facts, 'LeavingEtcd', { kind: 'RemoveEtcdMember', node, machineId })
-
-/**
- * Returns the earliest creation time that a scaling group's new machines may have, if the operation replaces machines
- * by age. A group may keep machines in reserve, which can be as old as those that they replace.
- */
-export function launchLimits(facts: RunFacts): { readonly createdSince?: number } {
-  const createdSince = ageLimitOf(facts)
-  return createdSince === undefined || !facts.observed.capabilities.scalingGroups ? {} : { createdSince }
-}
 
 function terminate(facts: RunFacts, member: ClusterNode, machineId: string): NextStep {
   const surge = surgeOf(facts.observed, member.group)

@@ -8,6 +8,7 @@
  * 5. At the end, retry the skipped nodes and check the cluster's health.
  */
 
+import type { Batch } from '../../../api/v1alpha1/batch-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
@@ -19,30 +20,43 @@ import { hasDisrupted } from '../limits/repair.ts'
 import { reasonToYield } from '../limits/rival-operation.ts'
 import { labelling, liftAdvanceCordons, markOldNodes } from '../neighbours/node-labels.ts'
 import { planAutoFreeze } from '../run/auto-freeze.ts'
+import { planBatch } from '../run/plan-batch.ts'
 import { planNext } from '../run/plan-next.ts'
+import { releaseHeldNodes } from '../run/release.ts'
 import { freezesOf, frozen, giveUp, wait } from '../run/wait.ts'
-import { isCancelled } from '../state/cancellation.ts'
+import { cancellation, isCancelled } from '../state/cancellation.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { aliveIn, isMissing, replacementsOf } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { settingsDrift } from '../state/out-of-date.ts'
-import { fail } from '../state/outcome.ts'
+import { end, fail } from '../state/outcome.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
-import { coversGroup, isSelected, type RunFacts } from '../state/run-facts.ts'
-import type { Step } from '../state/step.ts'
+import { coversGroup, deadlineOf, isProviderLost, isSelected, type RunFacts } from '../state/run-facts.ts'
+import { holding, POLL_MS, type Step } from '../state/step.ts'
 import { claimReplacements, pickReplacements } from './claim-replacements.ts'
-import { cancelFailedLaunches, requestSupply } from './new-machines.ts'
+import { belowSize, cancelFailedLaunches, requestSupply } from './new-machines.ts'
 import { obstacleProblem } from './obstacles.ts'
-import { belowSize, planReplaceBatch } from './plan-replace-batch.ts'
+import { REPLACEMENT } from './old-node-step.ts'
 
 export function planReplace(facts: RunFacts): Step {
   const { batch, freeze } = facts.lock
-  const current = batch === undefined ? afterBatch(facts) : (makeRoom(facts) ?? planReplaceBatch(facts, batch))
+  const current = batch === undefined ? afterBatch(facts) : (makeRoom(facts) ?? duringBatch(facts, batch))
   if (isCancelled(facts.observed)) return current ?? planNext(facts)
   if (freeze !== undefined) return planAutoFreeze(facts, freeze, current ?? uncordonOld(facts))
   if (current !== undefined) return current
   const first = freezesOf(facts).length > 0 ? uncordonOld(facts) : (prepare(facts) ?? makeRoom(facts))
   return first ?? planNext(facts, { pick: pickReplacements, start, beforeSuccess })
+}
+
+function duringBatch(facts: RunFacts, batch: Batch): Step {
+  const { observed, lock, now } = facts
+  const problem = missingData(observed)
+  if (problem === undefined) return planBatch(facts, batch, REPLACEMENT)
+  const step = { ...holding('Paused', problem), wakeAt: [now + POLL_MS] }
+  if (isCancelled(observed) && isProviderLost(facts))
+    return end(facts, cancellation(observed, `while ${problem.message}`))
+  if (lock.freeze === undefined) return now < deadlineOf(facts) ? step : { ...giveUp(facts, problem), ...step }
+  return isProviderLost(facts) ? { ...step, actions: releaseHeldNodes(facts) } : step
 }
 
 function afterBatch(facts: RunFacts): Step | undefined {

@@ -1,5 +1,5 @@
 /**
- * Plans one reconcile of `kobe node retire`. It has the batches and steps of `kobe node maintain`, up to the command:
+ * Plans one reconcile of `kobe node retire`. A node's turn has these steps:
  *
  *   cordon all chosen nodes -> drain one -> its workloads are Ready elsewhere -> command, if there is one -> done
  *
@@ -10,15 +10,16 @@ import { hasReadyCondition } from '../../../api/node-facts.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { nodeOf } from '../../placement/future-nodes.ts'
 import { pickBatch } from '../batches/pick-batch.ts'
-import { beforeRemoval, notEmptyProblem } from '../run/before-removal.ts'
+import { BEFORE_REMOVAL, notEmptyProblem } from '../run/before-removal.ts'
 import { cordonChosenNodes } from '../run/chosen-nodes.ts'
-import { stepOf } from '../run/node-step.ts'
+import type { Course } from '../run/course.ts'
+import { RESTART } from '../run/node-step.ts'
 import { planBatch } from '../run/plan-batch.ts'
 import { IN_PLACE, type Procedure, planNext } from '../run/plan-next.ts'
 import { fail } from '../state/outcome.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
-import type { StepView } from '../state/step-view.ts'
+import type { NextStep } from '../state/step-view.ts'
 
 /**
  * Returns the names of the retired nodes that are still Ready. If a current node of the cluster has the same name, it
@@ -44,16 +45,29 @@ const EMPTYING: Procedure = {
 const REPLACING: Procedure = { ...IN_PLACE, beforeSuccess }
 
 export function planRetirement(facts: RunFacts): Step {
-  if (facts.batch !== undefined) return planBatch(facts, facts.batch, retirementStepOf)
+  if (facts.batch !== undefined) return planBatch(facts, facts.batch, RETIREMENT)
   return planNext(facts, facts.profile.fate === 'Removed' ? EMPTYING : REPLACING)
 }
 
-function retirementStepOf(facts: RunFacts, entry: BatchNode): StepView {
-  const lastStep = facts.profile.endedBy === 'Command' ? 'Changing' : 'Draining'
-  if (facts.observed.retired?.some(({ name }) => name === entry.name))
-    return { entry, member: undefined, step: lastStep, done: true }
-  const view = stepOf(facts, entry)
-  const { member, action, step } = view
-  const waiting = action?.kind === 'RebootMachine' && member && beforeRemoval(facts, entry, member)
-  return waiting ? { entry, member, ...waiting } : { ...view, step: step === 'Changing' ? lastStep : step }
+/** Without a command, the last step only records that the node is empty, so it is shown as part of the drain. */
+const shown = ({ profile }: RunFacts, next: NextStep): NextStep =>
+  next.step === 'Changing' && profile.endedBy !== 'Command' ? { ...next, step: 'Draining' } : next
+
+/** The user's command is run and watched as in `kobe node maintain`. */
+const RETIREMENT: Course = {
+  fate: 'Retired',
+  memberOf: (facts, entry) => (isRetired(facts, entry) ? undefined : facts.byName.get(entry.name)),
+  before: [...RESTART.before, ...BEFORE_REMOVAL],
+  commit: (facts, member, entry) => shown(facts, RESTART.commit(facts, member, entry)),
+  after(facts, member, entry) {
+    const next = isRetired(facts, entry) ? DONE : RESTART.after(facts, member, entry)
+    return next && shown(facts, next)
+  },
+  cleanUp: (facts, member, entry) =>
+    isRetired(facts, entry) ? shown(facts, DONE) : RESTART.cleanUp(facts, member, entry),
 }
+
+const DONE: NextStep = { step: 'Changing', done: true }
+
+const isRetired = ({ observed }: RunFacts, { name }: BatchNode): boolean =>
+  observed.retired?.some((one) => one.name === name) ?? false

@@ -25,6 +25,9 @@ import { truncate } from '../state/step-view.ts'
  */
 const CLEANUP_MS = 30_000
 
+/** Returns true if the rotation has failed or suspects its new nodes, so that its batch only cleans up. */
+export const isStopping = ({ lock }: RunFacts): boolean => (lock.freeze ?? lock.suspicion) !== undefined
+
 export const withFailure = ({ lock, now }: RunFacts, problem: Problem): OperationLock => ({
   ...lock,
   freeze: { ...storedAs(problem, truncate(problem.message)), at: formatTimestamp(now) },

@@ -10,9 +10,9 @@ import { jobName } from '../../node-jobs/node-pod.ts'
 import type { Note } from '../../plan.ts'
 import type { ClusterNode } from '../model.ts'
 import { lockCheckOf } from '../state/hooks.ts'
-import { batchDeadline, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
+import { deadlineOf, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note } from '../state/step.ts'
-import { type NextStep, truncate } from '../state/step-view.ts'
+import { type NextStep, skipStep } from '../state/step-view.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
 import { canRunJobs, createJob, turnOf } from './hook-steps.ts'
 
@@ -50,7 +50,7 @@ const cannotCheck = ({ isFree, holders, failure }: Check): boolean => !isFree &&
 
 /**
  * Returns a step that waits while a process holds a lock on the node, or undefined once the node may proceed. The node
- * is skipped if a lock is still held half of `nodeTimeout` before the batch's deadline, because the restart itself
+ * is skipped if a lock is still held half of `nodeTimeout` before its deadline, because the restart itself
  * needs the remaining time.
  */
 export function awaitMachine(facts: RunFacts, member: ClusterNode, step: Moment): NextStep | undefined {
@@ -60,9 +60,9 @@ export function awaitMachine(facts: RunFacts, member: ClusterNode, step: Moment)
   const check = checkAt(facts, node, step)
   if (check.isFree || [check, checkAt(facts, node, 'Claimed')].some(cannotCheck)) return undefined
   const { name, holders } = check
-  if (holders !== '' && facts.now >= batchDeadline(facts) - nodeTimeoutMs(facts) / 2) {
+  if (holders !== '' && facts.now >= deadlineOf(facts, node) - nodeTimeoutMs(facts) / 2) {
     const why = `not restarted, because ${holders}: try again later, or use --ignore-locks`
-    return { step: 'Skipped', change: { skipped: truncate(why) } }
+    return skipStep(why)
   }
   const timeout = holders === '' ? settings.timeout : nodeTimeoutOf(facts.spec)
   const action = createJob(facts, {
@@ -73,7 +73,7 @@ export function awaitMachine(facts: RunFacts, member: ClusterNode, step: Moment)
     when: 'LockCheck',
   })
   const waits = holders === '' ? 'checking for package locks and inhibitors' : `the restart waits: ${holders}`
-  return { step, waits, beforeStop: true, forPods: holders !== '', ...(action && { action }) }
+  return { step, waits, forPods: holders !== '', ...(action && { action }) }
 }
 
 export function uncheckedNotes(facts: RunFacts, member: ClusterNode): Note[] {

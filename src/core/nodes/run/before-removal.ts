@@ -7,7 +7,6 @@
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -31,21 +30,20 @@ import { isFailedReplacement } from '../state/ledger.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { batchDeadline, drainStart, isServing, momentOf } from '../state/run-facts.ts'
+import { deadlineOf, drainStart, isServing, momentOf } from '../state/run-facts.ts'
 import type { NextStep } from '../state/step-view.ts'
-import { failStep, truncate } from '../state/step-view.ts'
+import { failStep, skipStep } from '../state/step-view.ts'
 import { letsPodsWait } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
+import type { Stage } from './course.ts'
 import { timedOut } from './drain-step.ts'
 import { stopDaemons } from './stop-daemons.ts'
 
-type Check = (facts: RunFacts, member: ClusterNode) => NextStep | undefined
-
-/** The checks, in order. The first that objects decides. */
-const CHECKS: readonly Check[] = [
+/** The stages between a node's drain and the end of its machine. */
+export const BEFORE_REMOVAL: readonly Stage[] = [
   function hasNoPodsThatMayStillRun(facts, member) {
     const why = whyNotEmptied(facts, member)
-    return why === undefined ? undefined : { step: 'Skipped', change: { skipped: truncate(why) } }
+    return why === undefined ? undefined : skipStep(why)
   },
   function hasNoReturnedPods(facts, member) {
     const problem = facts.profile.leavesNoPod && isServing(member) ? notEmptyProblem(facts, [member.name]) : undefined
@@ -56,22 +54,10 @@ const CHECKS: readonly Check[] = [
   },
   function leavesServedDaemons(facts, member) {
     const problem = lastDaemonsProblem(facts, [member])
-    return problem && keepMachine(facts, problem)
+    return problem && keepMachine(facts, member, problem)
   },
+  stopDaemons,
 ]
-
-/** Returns the step that keeps the node's machine, or undefined if no check objects to its end. */
-export function keepsMachine(facts: RunFacts, member: ClusterNode): NextStep | undefined {
-  for (const check of CHECKS) {
-    const next = check(facts, member)
-    if (next !== undefined) return { ...next, beforeStop: true }
-  }
-  return undefined
-}
-
-/** Returns the next step of a drained node, or undefined once its machine may go. */
-export const beforeRemoval = (facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined =>
-  keepsMachine(facts, member) ?? stopDaemons(facts, entry, member)
 
 /**
  * Returns false for a node that is down or broken. Keeping it would help no pod, and its own pods may be unable to move
@@ -82,8 +68,8 @@ function canTakePodsBack(facts: RunFacts, member: ClusterNode): boolean {
   return isServing(member) && !isBroken && !(letsPodsWait(facts) && isRolledBack(facts, member))
 }
 
-function keepMachine(facts: RunFacts, problem: Problem): NextStep {
-  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
+function keepMachine(facts: RunFacts, { name }: ClusterNode, problem: Problem): NextStep {
+  if (facts.now >= deadlineOf(facts, name)) return timedOut(facts, problem)
   return { step: 'Draining', waits: `its machine is kept: ${problem.message}`, forPods: true }
 }
 
@@ -111,10 +97,10 @@ function awaitRecovery(facts: RunFacts, member: ClusterNode): NextStep | undefin
   const problem = damageBeforeRemoval(facts, member) ?? strandedProblem(facts, waiting) ?? startingProblem(facts)
   if (problem === undefined) return undefined
   // A pod that was Pending before the drain has not been waiting for this machine all that time.
-  const waitsSince = (pod: TrimmedPod): number => Math.max(createdAt(pod), drainStart(facts))
+  const waitsSince = (pod: TrimmedPod): number => Math.max(createdAt(pod), drainStart(facts, member.name))
   const isOverdue = waiting.some((pod) => facts.now >= waitsSince(pod) + MAX_WAIT_BESIDE_PENDING_MS)
   const advice = `if it depends on ${someOf(waiting.map(podName))}, which must wait for the new node, annotate it with ${Annotation.waitForReady}=false`
-  return isOverdue ? failStep(problem.reason, `${problem.message}: ${advice}`) : keepMachine(facts, problem)
+  return isOverdue ? failStep(problem.reason, `${problem.message}: ${advice}`) : keepMachine(facts, member, problem)
 }
 
 /** Returns a problem if these drained nodes have pods again. With `--force`, pods that tolerate the cordon are ignored. */

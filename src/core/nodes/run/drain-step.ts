@@ -1,6 +1,5 @@
 /** Plans the drain as one step of a node. Restarts, upgrades, rotations and scale-downs all use it. */
 
-import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { BlockCause } from '../../drain/model.ts'
@@ -13,8 +12,8 @@ import type { ClusterNode, DrainFacts } from '../model.ts'
 import { awaitLoadBalancers } from '../neighbours/guards.ts'
 import { isCancelled, isSuperseded } from '../state/cancellation.ts'
 import type { Problem } from '../state/problem.ts'
-import { batchDeadline, drainStart, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
-import { failStep, type NextStep, truncate } from '../state/step-view.ts'
+import { deadlineOf, drainStart, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
+import { failStep, type NextStep, skipStep } from '../state/step-view.ts'
 import { drainTimeoutSetting, nodeTimeoutSetting } from '../state/timeouts.ts'
 import { drainOverrides } from './drain-overrides.ts'
 import { afterDrainHooks } from './hook-steps.ts'
@@ -41,20 +40,18 @@ const isBlocked = (drain: DrainFacts | undefined): boolean =>
   drain?.blockers?.some(({ cause }) => BLOCKING.has(cause)) ?? false
 
 /** Whether a cancelled or superseded operation has stopped waiting for pods. */
-export const isAbandoned = (facts: RunFacts): boolean =>
-  isCancelled(facts.observed) && facts.now >= drainStart(facts) + CANCEL_GRACE_MS
+export const isAbandoned = (facts: RunFacts, node: string): boolean =>
+  isCancelled(facts.observed) && facts.now >= drainStart(facts, node) + CANCEL_GRACE_MS
 
 /**
  * Returns true if the drain is given up after the grace period. A cancelled operation gives up any drain, and a
  * superseded one only a drain that is blocked.
  */
-const isDrainAbandoned = (facts: RunFacts, drain: DrainFacts | undefined): boolean =>
-  isAbandoned(facts) && (!isSuperseded(facts.observed) || isBlocked(drain))
+export const isDrainAbandoned = (facts: RunFacts, { name, drain }: ClusterNode): boolean =>
+  isAbandoned(facts, name) && (!isSuperseded(facts.observed) || isBlocked(drain))
 
 export const timedOut = (facts: RunFacts, { reason, message }: Problem): NextStep =>
   failStep(reason, notDoneInTime(facts, message).message)
-
-const skip = (why: string): NextStep => ({ step: 'Skipped', change: { skipped: truncate(why) } })
 
 /** Returns the drain's message without the node's name, which is put in front of every message about a node anyway. */
 const detailsOf = ({ progress, message }: DrainFacts): string => progress?.details ?? message
@@ -63,54 +60,45 @@ function failedDrain(facts: RunFacts, member: ClusterNode, drain: DrainFacts): N
   const down = describeIfDown(facts, member)
   if (down !== undefined) return failStep(NodeReason.DrainFailed, down, 'NodeDown')
   const { deadline = Number.POSITIVE_INFINITY, progress } = drain
-  const limit = deadline < batchDeadline(facts) ? drainTimeoutSetting(facts.spec) : nodeTimeoutSetting(facts.spec)
+  const limit =
+    deadline < deadlineOf(facts, member.name) ? drainTimeoutSetting(facts.spec) : nodeTimeoutSetting(facts.spec)
   const message = `drain: ${detailsOf(drain)}${facts.now < deadline ? '' : `; the time of ${limit} is over`}`
   return failStep(NodeReason.DrainFailed, message, progress?.cause?.reason)
 }
 
-const abandon = (drain: DrainFacts | undefined): NextStep =>
+export const describeAbandoned = (drain: DrainFacts | undefined): string =>
   drain?.outcome === 'Drained'
-    ? skip('cancelled after its drain')
-    : skip(`drain cancelled${drain === undefined ? '' : `: ${detailsOf(drain)}`}`)
-
-/**
- * Returns a step that skips the node if it is annotated do-not-disrupt or its drain is abandoned, so that it returns to
- * service unchanged. That is possible only until the provider has been asked to take the node down.
- */
-export function giveBack(facts: RunFacts, entry: BatchNode, { node, drain }: ClusterNode): NextStep | undefined {
-  if (entry.stopRequestedAt !== undefined) return undefined
-  if (node?.doNotDisrupt) return skip('it is annotated do-not-disrupt')
-  return isDrainAbandoned(facts, drain) ? abandon(drain) : undefined
-}
+    ? 'cancelled after its drain'
+    : `drain cancelled${drain === undefined ? '' : `: ${detailsOf(drain)}`}`
 
 /**
  * Returns the next step of the node's drain. It returns undefined once the node is empty and out of the load balancers,
  * its AfterDrain hooks have run, and it need not stay up until the change is proven on other nodes.
  */
 export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | undefined {
-  const { drain, name } = member
+  const { drain, name, node } = member
+  if (node === undefined) return undefined
   const kept = keptProblem(facts, member)
-  if (kept !== undefined && facts.now >= batchDeadline(facts)) return timedOut(facts, kept)
+  if (kept !== undefined && facts.now >= deadlineOf(facts, name)) return timedOut(facts, kept)
   switch (drain?.outcome) {
     case 'Drained':
       return afterDrain(facts, member)
     case 'Failed':
-      if (isCancelled(facts.observed)) return abandon(drain)
+      if (isCancelled(facts.observed)) return skipStep(describeAbandoned(drain))
       return failedDrain(facts, member, drain)
     case 'Skipped':
-      return skip(`drain: ${detailsOf(drain)}`)
+      return skipStep(`drain: ${detailsOf(drain)}`)
     default: {
-      if (isDrainAbandoned(facts, drain)) return abandon(drain)
+      if (isDrainAbandoned(facts, member)) return skipStep(describeAbandoned(drain))
       const action = {
         kind: 'DrainNode',
         node: name,
-        startedAt: drainStart(facts),
-        deadline: batchDeadline(facts),
+        startedAt: drainStart(facts, name),
+        deadline: deadlineOf(facts, name),
         overrides: drainOverrides(facts, member),
       } as const
       return omitUndefined({
         step: 'Draining',
-        beforeStop: true,
         action,
         waits: kept?.message ?? drain?.progress?.details ?? drain?.message,
         forPods: kept !== undefined,
@@ -129,6 +117,6 @@ function afterDrain(facts: RunFacts, member: ClusterNode): NextStep | undefined 
   const returned = keepForReturnedPods(facts, member)
   if (returned !== undefined) return returned
   const unproven = nodesAwaitingProof(facts).includes(member) ? reasonToStayUp(facts) : undefined
-  if (unproven !== undefined) return { step: 'Draining', beforeStop: true, waits: unproven.message, forPods: true }
+  if (unproven !== undefined) return { step: 'Draining', waits: unproven.message, forPods: true }
   return awaitLoadBalancers(facts, member) ?? afterDrainHooks(facts, member)
 }

@@ -189,7 +189,7 @@ function asStep(facts: RunFacts, step: NodeStep, { name }: ClusterNode, tasks: r
   const next = hasBegun(facts, facts.entries.get(name)) ? undefined : nextTask(facts, tasks)
   if (next === undefined) return undefined
   if ('failure' in next) return failStep(next.failure.reason, next.failure.message)
-  return { step, ...next, beforeStop: true, forPods: true }
+  return { step, ...next, forPods: true }
 }
 
 export const tasksOf = (

@@ -15,7 +15,7 @@ import { lastFailure, type MachineAction, type ProviderAction } from '../state/a
 import { changesOf, hasSettings, outOfDate } from '../state/out-of-date.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
-import { batchDeadline, nodeTimeoutMs, type RunFacts, wantedOf } from '../state/run-facts.ts'
+import { deadlineOf, nodeTimeoutMs, type RunFacts, wantedOf } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, truncate } from '../state/step-view.ts'
 
 const VERBS: Readonly<Record<MachineRequestKind, string>> = {
@@ -74,13 +74,12 @@ export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: NodeWithMac
   const inPlace = restartsInPlace(facts)
   if (failure !== undefined && (isPermanent(failure) || (inPlace && failure.afterAccepting)))
     return refusedStep(failure)
-  if (!inPlace)
-    return { ...request('Stopping', on.machine, { kind: 'StopMachine', ...targetOf(on) }), beforeStop: true }
+  if (!inPlace) return request('Stopping', on.machine, { kind: 'StopMachine', ...targetOf(on) })
   if (bootId === undefined)
     return failStep(NodeReason.Unsupported, 'it reports no boot ID, so a restart could not be verified')
   const { ignoreLocks } = overridesOf(facts.observed)
   const action = { kind: 'RebootMachine', ...targetOf(on), bootId, ...(ignoreLocks && { ignoreLocks }) } as const
-  return { ...request(on.machine.command ? 'Changing' : 'Restarting', on.machine, action), beforeStop: true }
+  return request(on.machine.command ? 'Changing' : 'Restarting', on.machine, action)
 }
 
 /** Returns the next step for a stopped machine. */
@@ -88,7 +87,7 @@ export function bringUp(facts: RunFacts, entry: BatchNode, on: NodeWithMachine):
   if (entry.restoring) return restore(entry, on)
   const { member, machine } = on
   const { failure } = machine
-  if (failure !== undefined && shouldFallBack(facts, failure)) return fallBack(entry, machine, failure)
+  if (failure !== undefined && shouldFallBack(facts, member.name, failure)) return fallBack(entry, machine, failure)
   const settings = changesOf(machine, wantedOf(facts, member))
   if (Object.keys(settings).length > 0) {
     if (!isRespelled(entry, machine, settings))
@@ -116,10 +115,10 @@ const MIN_ATTEMPTS = 3
  * Returns true if Kobe should give up on the new settings and restore the previous ones. A change that keeps failing is
  * given up half of `nodeTimeout` before the deadline, because the machine would otherwise be left powered off.
  */
-function shouldFallBack(facts: RunFacts, failure: MachineFailure): boolean {
+function shouldFallBack(facts: RunFacts, node: string, failure: MachineFailure): boolean {
   if (failure.request === 'StopMachine') return false
   if (isPermanent(failure)) return true
-  const isLate = facts.now >= batchDeadline(facts) - nodeTimeoutMs(facts) / 2
+  const isLate = facts.now >= deadlineOf(facts, node) - nodeTimeoutMs(facts) / 2
   return failure.request === 'ApplySettings' && isLate && (failure.attempts ?? 0) >= MIN_ATTEMPTS
 }
 

@@ -1,5 +1,5 @@
 /**
- * Derives the next step of one node of a batch from its observed state:
+ * The course of a node that is restarted. Its next step is derived from its observed state:
  *
  *   failed or skipped          -> released if it never went down or is back; otherwise it stays cordoned
  *   Node and machine deleted   -> dropped from the batch
@@ -29,7 +29,7 @@ import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
 import { completedRestart, restartIdOf } from '../state/restart.ts'
 import {
-  batchDeadline,
+  deadlineOf,
   differs,
   hasNode,
   isProviderLost,
@@ -39,25 +39,41 @@ import {
   type RunFacts,
   reasonsToUpdate,
 } from '../state/run-facts.ts'
-import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
+import { failStep, type NextStep, type NodeWithMachine, skipStep } from '../state/step-view.ts'
 import { isSuspect, suspectNode } from '../state/suspect.ts'
 import { awaitMachine } from './await-machine.ts'
-import { drainStep, giveBack, timedOut } from './drain-step.ts'
+import type { Course, Stage } from './course.ts'
+import { drainStep, timedOut } from './drain-step.ts'
 import { beforeCordon } from './hook-steps.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 
-export function stepOf(facts: RunFacts, entry: BatchNode): StepView {
-  const member = facts.byName.get(entry.name)
-  return { entry, member, ...nextStep(facts, entry, member) }
+/** The stages that cordon a node. A machine without a Node passes them, as it passes the drain. */
+export const cordon: Stage = (facts, member, entry) =>
+  member.node && (beforeCordon(facts, member) ?? markAndCordon(facts, entry, member.node))
+
+export const RESTART: Course = {
+  fate: 'Returns',
+  before: [
+    // A node of the batch can be left out after the batch has started, for example if the user resumes the run on that very node.
+    (_facts, { machine }) => (machine?.command?.leftOut === undefined ? undefined : skipStep(machine.command.leftOut)),
+    (facts, member) => awaitMachine(facts, member, 'Claimed'),
+    cordon,
+    drainStep,
+    (facts, member) => awaitMachine(facts, member, 'Draining'),
+  ],
+  commit,
+  after,
+  cleanUp,
 }
 
-function nextStep(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
-  if (entry.failed !== undefined || entry.skipped !== undefined) return cleanUp(facts, entry, member)
+function after(facts: RunFacts, member: ClusterNode | undefined, entry: BatchNode): NextStep | undefined {
   const machine = member?.machine
   if (member === undefined || machine === undefined) return withoutMachine(facts, entry, member)
   if (machine.state === 'Stopped') return whileStopped(facts, entry, { member, machine })
   if (machine.state !== 'Running') return inTransition(facts, entry, machine)
-  return hasRestarted(entry, member) ? verify(facts, entry, member) : beforeNewBoot(facts, entry, { member, machine })
+  if (neverWentDown(facts, entry, member)) return undefined
+  if (hasRestarted(entry, member) || !hasNode(member)) return verify(facts, entry, member)
+  return { step: entry.restoring ? 'Restoring' : 'Verifying', waits: 'it has not reported a new boot ID yet' }
 }
 
 function inTransition(facts: RunFacts, entry: BatchNode, { state, activity, command }: MachineFacts): NextStep {
@@ -98,33 +114,17 @@ function withoutMachine(
 }
 
 /**
- * Returns the step for a machine without a known Node. While the Nodes cannot be read, the batch is paused and the
- * previous step is still shown, so that a node that was draining does not appear to be stopping.
+ * While the Nodes cannot be read, the batch is paused and the previous step is still shown, so that a node that was
+ * draining does not appear to be stopping.
  */
-function withoutNode(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
-  const next = takeDown(facts, entry, on)
+function commit(facts: RunFacts, member: ClusterNode | undefined, entry: BatchNode): NextStep {
+  if (member?.machine === undefined) return withoutMachine(facts, entry, member)
+  const next = takeDown(facts, entry, { member, machine: member.machine })
   return facts.observed.nodesKnown || next.change ? next : { ...next, step: shownStep(facts.observed, entry.name) }
 }
 
 const shownStep = ({ operation }: RunFacts['observed'], name: string): NextStep['step'] =>
   operation.status?.nodes?.find((node) => node.name === name)?.step ?? 'Claimed'
-
-function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
-  const { member } = on
-  if (!neverWentDown(facts, entry, member)) {
-    if (!hasNode(member)) return verify(facts, entry, member)
-    return { step: entry.restoring ? 'Restoring' : 'Verifying', waits: 'it has not reported a new boot ID yet' }
-  }
-  if (member.node === undefined) return withoutNode(facts, entry, on)
-  // A node of the batch can be left out after the batch has started, for example if the user resumes the run on that very node.
-  const skipped = on.machine.command?.leftOut
-  if (skipped !== undefined) return { step: 'Skipped', change: { skipped } }
-  const kept = giveBack(facts, entry, member)
-  if (kept !== undefined) return kept
-  const preparation =
-    awaitMachine(facts, member, 'Claimed') ?? beforeCordon(facts, member) ?? markAndCordon(facts, entry, member.node)
-  return preparation === undefined ? drainThenTakeDown(facts, entry, on) : { ...preparation, beforeStop: true }
-}
 
 /**
  * Returns the next write that marks, cordons and guards the node, or undefined once all are in place. The guards
@@ -153,9 +153,6 @@ function takeNode(entry: BatchNode, node: NodeFacts, guards: readonly Guard[]): 
     return { step: 'Cordoning', action: { kind: 'CordonNode', ...nodeFence(node), ...missingGuards(node, guards) } }
   return undefined
 }
-
-const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep =>
-  drainStep(facts, on.member) ?? awaitMachine(facts, on.member, 'Draining') ?? takeDown(facts, entry, on)
 
 function whileStopped(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const { node } = on.member
@@ -215,7 +212,7 @@ function verify(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextSte
 export function awaitDaemons(facts: RunFacts, { name, node }: ClusterNode): NextStep | undefined {
   const problem = daemonsProblem(facts, (other) => other === name)
   if (problem === undefined) return undefined
-  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
+  if (facts.now >= deadlineOf(facts, name)) return timedOut(facts, problem)
   const waiting = { step: 'Verifying', waits: problem.message, forPods: true } as const
   if (node?.cordon !== 'ours' || !displacedPods(facts).some(schedulingFailureOf)) return waiting
   // The node is uncordoned early, because a DaemonSet pod may depend on a Pending pod that needs this node. It stays
@@ -251,7 +248,7 @@ export function uncordon({ node }: ClusterNode): NextStep {
     : { step: lastStep(node), done: true }
 }
 
-function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
+function cleanUp(facts: RunFacts, member: ClusterNode | undefined, entry: BatchNode): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'
   const unreadable = missingData(facts.observed)
   // While the machines cannot be read, a skipped node waits, because it has to be uncordoned before the run goes on. It
@@ -292,5 +289,5 @@ function isRestartPending(facts: RunFacts, entry: BatchNode, member: ClusterNode
   if (!restartsInPlace(facts) || member.machine?.state !== 'Starting') return false
   if (!member.node?.ready || hasRestarted(entry, member)) return false
   const timeoutMs = parseDuration(facts.spec.provider.reboot?.timeout ?? DEFAULT_REBOOT_TIMEOUT) ?? 0
-  return facts.now < batchDeadline(facts) + 2 * timeoutMs + PROVIDER_PATIENCE_MS
+  return facts.now < deadlineOf(facts, entry.name) + 2 * timeoutMs + PROVIDER_PATIENCE_MS
 }

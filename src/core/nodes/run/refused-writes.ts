@@ -7,12 +7,13 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { RefusedWrite } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
+import { isStaying } from '../state/node-progress.ts'
 import { fail } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
-import { batchDeadline, nodeTimeoutMs, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
+import { deadlineOf, nodeTimeoutMs, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { holding } from '../state/step.ts'
-import { failStep, type StepView } from '../state/step-view.ts'
+import { failStep, type StepView, withStep } from '../state/step-view.ts'
 
 /** How long an operation that is ending keeps retrying a refused write, in case somebody is just editing the admission policy. */
 const CLEANUP_PATIENCE_MS = 10_000
@@ -37,7 +38,7 @@ export const describeRefusedWrites = ({ observed }: RunFacts): string[] =>
   (observed.refusedWrites ?? []).filter(isFinal).map((refusal) => `${refusal.node}: ${describeRefusal(refusal)}`)
 
 /**
- * Adjusts a node's step if its write is being refused. The node keeps retrying until the batch's deadline, and then
+ * Adjusts a node's step if its write is being refused. The node keeps retrying until its deadline, and then
  * fails. A node that has already failed or was skipped is left as it is after `CLEANUP_PATIENCE_MS`.
  */
 export function withRefusal(facts: RunFacts, view: StepView): StepView {
@@ -45,10 +46,9 @@ export function withRefusal(facts: RunFacts, view: StepView): StepView {
   const refusal = refusalOf(facts, view.action)
   if (refusal === undefined) return view
   const waits = describeRefusal(refusal)
-  if (entry.failed ?? entry.skipped ?? entry.withdrawn)
-    return isFinal(refusal) ? { entry, member, step, settled: true } : { ...view, waits }
-  if (facts.now < batchDeadline(facts)) return { ...view, waits }
-  return { entry, member, ...failStep(NodeReason.NodeWriteRefused, notDoneInTime(facts, waits).message) }
+  if (isStaying(entry)) return isFinal(refusal) ? { entry, member, step, settled: true } : { ...view, waits }
+  if (facts.now < deadlineOf(facts, entry.name)) return { ...view, waits }
+  return withStep(view, failStep(NodeReason.NodeWriteRefused, notDoneInTime(facts, waits).message))
 }
 
 /**

@@ -34,7 +34,7 @@ export function keepForReturnedPods(facts: RunFacts, { name, drain }: ClusterNod
   if (pod === undefined || health === undefined) return undefined
   const why = `has come back despite the cordon, and ${health.workload.name} has no Ready pod on another node`
   if (health.uncreated > 0 || !health.unready.every(isLeaving))
-    return { step: 'Draining', beforeStop: true, waits: mustStay(pod, why).message, forPods: true }
+    return { step: 'Draining', waits: mustStay(pod, why).message, forPods: true }
   const advice = `remove its toleration of the cordon, or annotate it with ${Annotation.waitForReady}=false`
   return failStep(NodeReason.PodMustStay, mustStay(pod, `${why}: ${advice}`).message)
 }

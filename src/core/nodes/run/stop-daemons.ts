@@ -34,10 +34,10 @@ function isToBeStopped(pod: TrimmedPod): boolean {
 }
 
 /** Returns the next step of stopping the node's DaemonSet pods, or undefined once they are gone or their time is over. */
-export function stopDaemons(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
+export function stopDaemons(facts: RunFacts, member: ClusterNode, entry: BatchNode): NextStep | undefined {
   const { profile, observed, now } = facts
   if (profile.endedBy === 'Nobody' || member.type !== 'worker' || !isServing(member)) return undefined
-  const step = { step: 'Draining', beforeStop: true } as const
+  const step = 'Draining'
   const { stoppingDaemons } = entry
   const onNode = podsOn(facts, member.name)
   if (stoppingDaemons === undefined) {
@@ -46,7 +46,7 @@ export function stopDaemons(facts: RunFacts, entry: BatchNode, member: ClusterNo
     const since = formatTimestamp(now)
     const isTooLate = (entry.terminateRequestedAt ?? entry.stopRequestedAt) !== undefined
     if (pods.length === 0 || isTooLate) return undefined
-    return { ...step, change: { stoppingDaemons: { pods: pods.slice(0, MAX_STOPPED_DAEMONS), since } } }
+    return { step, change: { stoppingDaemons: { pods: pods.slice(0, MAX_STOPPED_DAEMONS), since } } }
   }
   const left = onNode
     .filter(({ metadata: { uid } }) => stoppingDaemons.pods.includes(uid) && !observed.refusedEvictions?.has(uid))
@@ -54,5 +54,5 @@ export function stopDaemons(facts: RunFacts, entry: BatchNode, member: ClusterNo
   if (left.length === 0 || now >= momentOf(stoppingDaemons.since, 0) + MAX_DAEMON_STOP_MS) return undefined
   const waits = `its DaemonSet pods are stopping: ${someOf(left.map(podName))}`
   const due = left.find(isLive)
-  return { ...step, waits, ...(due && { action: { kind: 'EvictPod', pod: refOfPod(due) } }) }
+  return { step, waits, ...(due && { action: { kind: 'EvictPod', pod: refOfPod(due) } }) }
 }

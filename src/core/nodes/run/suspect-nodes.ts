@@ -43,7 +43,7 @@ import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import { recordsThisRestart } from '../state/restart.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { batchDeadline, momentOf, nodeTimeoutMs } from '../state/run-facts.ts'
+import { deadlineOf, momentOf, nodeTimeoutMs } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { forgetUncordoned, suspectNode } from '../state/suspect.ts'
@@ -128,7 +128,7 @@ function faultyNodes(facts: RunFacts, planned: Step): { nodes: readonly WatchedN
     return { nodes, cause: message }
   }
   const isOverdue =
-    reason === NodeReason.NodeTakesNoPods || (facts.batch !== undefined && facts.now >= batchDeadline(facts))
+    reason === NodeReason.NodeTakesNoPods || (facts.batch !== undefined && facts.now >= deadlineOf(facts))
   const closed = isOverdue ? closedProblem(facts) : undefined
   return closed && { nodes: closedNodes(facts), cause: closed.message }
 }
@@ -152,7 +152,7 @@ function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   // A pod that is unready but not failing counts only if it has had its node for half of `nodeTimeout`. A pod that
   // was scheduled just before the deadline has had no time to start.
   const slow = unready.filter((pod) => now - scheduledAt(pod) >= nodeTimeoutMs(facts) / 2)
-  if (givesUpOnPods(planned) || (batch !== undefined && now >= batchDeadline(facts)))
+  if (givesUpOnPods(planned) || (batch !== undefined && now >= deadlineOf(facts)))
     return [...new Set([...failing, ...slow])]
   const isOnTrial = workloadsOnTrial(facts).some(({ pods }) => failing.some((pod) => pods.includes(pod)))
   const isUrgent = !lock.proven || isOnTrial || hasPodsNeedingBatch(facts)

@@ -19,7 +19,8 @@ const capabilities = { ...CAN_RESTART, replace: true }
 const MEMBERS = ['c1', 'w1', 'w2', 'w3'].map((name) => aMember(name))
 const LATE = T0 + 3_600_000
 const stores = (operation: object) => ({ actions: [{ kind: 'SetCluster', status: { operation } }] })
-const fails = (text: string) => stores({ outcome: { phase: 'Failed', message: expect.stringContaining(text) } })
+const failsW3 = (text: string) =>
+  stores({ batch: { nodes: [{ failed: {} }, { name: 'w3', failed: { message: expect.stringContaining(text) } }] } })
 const refused = (text: string) => ({ actions: [], status: { phase: 'Failed', message: expect.stringContaining(text) } })
 
 const request = (spec: HeldOptions['operation'], over: Partial<NodesObserved> = {}) =>
@@ -114,9 +115,9 @@ describe('scale-down', () => {
   })
 
   test('a drain that fails, is skipped or runs out of time fails it and names the node', () => {
-    expect(pass(drained, drain('Failed'))).toMatchObject(fails('w3: drain: budget web'))
-    expect(pass(drained, drain('Skipped'))).toMatchObject(fails('w3: drain: budget web'))
-    expect(pass(drained, drain('InProgress'), {}, LATE)).toMatchObject(fails('w3: not removed within'))
+    expect(pass(drained, drain('Failed'))).toMatchObject(failsW3('drain: budget web'))
+    expect(pass(drained, drain('Skipped'))).toMatchObject(failsW3('drain: budget web'))
+    expect(pass(drained, drain('InProgress'), {}, LATE)).toMatchObject(failsW3('not done within'))
   })
 
   test('then it uncordons what it cordoned, even a node that has rebooted', () => {
@@ -145,7 +146,7 @@ describe('scale-down', () => {
     const stuck = { ...drained, machine: { state: 'Terminating' as const } }
     expect(pass(stuck, stuck, removing, LATE).status.nodes?.[0]?.message).toContain('cancel the operation')
     expect(pass(stuck, stuck, { ...removing, operation: { cancel: true } }, LATE)).toMatchObject(
-      fails('is terminating'),
+      failsW3('is terminating'),
     )
   })
 })

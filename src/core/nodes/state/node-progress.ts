@@ -29,3 +29,16 @@ export const isHeld = (node: NodeFacts): boolean =>
   (node.mark !== undefined ||
     node.cordon === 'ours' ||
     (node.guards?.loadBalancers === 'ours' && !node.guards.excludedFor))
+
+/** Returns true if the node's turn has ended without its change, so that only its cleanup is left. */
+export const isStaying = ({ failed, skipped, withdrawn }: BatchNode): boolean =>
+  (failed ?? skipped ?? withdrawn) !== undefined
+
+/**
+ * Returns the node of an entry whose machine is to go, or undefined once it is gone. The machine ID is compared too,
+ * because a cloud may give the old node's name to another machine.
+ */
+export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode): ClusterNode | undefined {
+  const member = byName.get(name)
+  return member?.machine === undefined || member.machine.id === machineId ? member : undefined
+}

@@ -214,23 +214,26 @@ export const AUTOSCALER_PATIENCE_MS = 300_000
 export const autoscalerWaitMs = ({ batch, now }: RunFacts): number =>
   Math.min(AUTOSCALER_PATIENCE_MS, now - momentOf(batch?.awaitsNodeSince, now))
 
+/** Returns when the node's turn began. Without a node, it returns when its batch began. */
+const turnStart = ({ batch, entries, now }: RunFacts, node = ''): number =>
+  momentOf(entries.get(node)?.startedAt ?? batch?.startedAt, now)
+
 /**
- * Returns when the batch times out: `nodeTimeout` after its start, plus the time for commands, soaks, an autoscaler and
- * DaemonSet pods that stop. The operation's own `drainTimeout` is added too once the drain can begin, because a long one could otherwise never
- * expire.
+ * Returns when the node's turn times out: `nodeTimeout` after its start, plus the time for commands, soaks, an autoscaler
+ * and DaemonSet pods that stop. The operation's own `drainTimeout` is added too once the drain can begin, because a long
+ * one could otherwise never expire. Without a node, it returns the deadline of the nodes with which the batch began.
  */
-export function batchDeadline(facts: RunFacts): number {
-  const { startedAt, surge, drainStartedAt, soakSeconds = 0 } = facts.batch ?? {}
+export function deadlineOf(facts: RunFacts, node?: string): number {
+  const { surge, drainStartedAt, soakSeconds = 0 } = facts.batch ?? {}
+  const start = turnStart(facts, node)
   const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
-  const commandMs =
-    facts.profile.driver === 'CommandLine'
-      ? commandTimeMs(facts.observed, momentOf(startedAt, facts.now), facts.now)
-      : 0
+  const commandMs = facts.profile.driver === 'CommandLine' ? commandTimeMs(facts.observed, start, facts.now) : 0
   // A trial that stays undecided is given up after `nodeTimeout`, and the batch then still needs time to finish.
   const trialMs = Math.min(facts.now - momentOf(facts.lock.trialSince, facts.now), nodeTimeoutMs(facts))
   const daemonsMs = Math.max(0, ...(facts.batch?.nodes ?? []).map((entry) => daemonStopMs(entry, facts.now)))
   return (
-    nodeDeadline(facts, startedAt) +
+    start +
+    nodeTimeoutMs(facts) +
     commandMs +
     daemonsMs +
     trialMs +
@@ -263,9 +266,10 @@ export const notDoneInTime = (
  * Returns when the drain's timeout starts, which is after the last hook or image pull has ended. If those counted as
  * drain time, a forced drain would delete pods that it never tried to evict.
  */
-export function drainStart({ batch, now, observed }: RunFacts): number {
+export function drainStart(facts: RunFacts, node?: string): number {
+  const { batch, now, observed } = facts
   const hooksEnded = [...(observed.hookJobs?.values() ?? [])].map(({ endedAt = 0 }) => Math.min(endedAt, now))
-  return Math.max(momentOf(batch?.drainStartedAt ?? batch?.startedAt, now), ...hooksEnded)
+  return Math.max(turnStart(facts, node), momentOf(batch?.drainStartedAt, 0), ...hooksEnded)
 }
 
 /** Returns true if the operation's drains delete the remaining pods at their deadline. */

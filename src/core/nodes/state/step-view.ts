@@ -16,19 +16,19 @@ export interface NextStep {
   /** Whether the step is waiting for the user's pods. `waits` then also appears in the operation's own message. */
   readonly forPods?: boolean
   /** The fields to store in the node's batch entry before anything else is done. */
-  readonly change?: Omit<BatchNode, 'name' | 'bootId' | 'machineId' | 'before' | 'surplus'>
+  readonly change?: Omit<BatchNode, 'name' | 'startedAt' | 'bootId' | 'machineId' | 'before' | 'surplus'>
   readonly done?: true
   /** Whether both the Node and its machine have been deleted. */
   readonly gone?: true
   /** Whether the node has failed or was skipped, and needs no more cleanup. */
   readonly settled?: true
-  /** Whether the node is still up, so that the next step requires the rest of the cluster to be healthy. */
-  readonly beforeStop?: true
 }
 
 export interface StepView extends NextStep {
   readonly entry: BatchNode
   readonly member: ClusterNode | undefined
+  /** Whether the node is before its point of no return, so that interruptions and pauses apply to it. */
+  readonly beforeStop?: true
 }
 
 export interface NodeWithMachine {
@@ -45,6 +45,22 @@ export const truncate = (message: string): string =>
 export const failStep = (reason: NodeReason, message: string, obstacle?: Obstacle): NextStep => ({
   step: 'Failed',
   change: { failed: storedAs({ reason, obstacle }, truncate(message)) },
+})
+
+export const skipStep = (why: string, more?: Pick<BatchNode, 'withdrawn'>): NextStep => ({
+  step: 'Skipped',
+  change: { skipped: truncate(why), ...more },
+})
+
+/** Returns true if the step fails or skips its node. */
+export const isEnding = ({ change }: NextStep): boolean => (change?.failed ?? change?.skipped) !== undefined
+
+/** Returns the view with another next step. A node whose turn ends is counted in the summary at the step that it had reached. */
+export const withStep = ({ entry, member, step }: StepView, next: NextStep): StepView => ({
+  entry,
+  member,
+  ...next,
+  ...(next.change?.failed && { step }),
 })
 
 /** Turns a step that would skip its node into one that fails it. Other steps are returned unchanged. */

@@ -16,10 +16,10 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { differs } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { isSuspect } from '../state/suspect.ts'
-import { upgradeStepOf } from './upgrade-step.ts'
+import { UPGRADE } from './upgrade-step.ts'
 
 export function planUpgrade(facts: RunFacts): Step {
-  if (facts.batch !== undefined) return planBatch(facts, facts.batch, upgradeStepOf)
+  if (facts.batch !== undefined) return planBatch(facts, facts.batch, UPGRADE)
   if (isCancelled(facts.observed) || healthyLeftovers(facts).length > 0) return planNext(facts)
   const { queue, leftOut } = workOf(facts)
   const control = leftOut.find(({ name }) => facts.byName.get(name)?.type === 'control')

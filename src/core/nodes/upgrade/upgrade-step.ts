@@ -1,5 +1,5 @@
 /**
- * Plans the next step of one node of an upgrade:
+ * The course of a node that is upgraded in place:
  *
  *   mark -> cordon -> drain -> cluster-wide step (first control node only) -> upgrade -> verify -> uncordon
  *
@@ -12,16 +12,16 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { preflight } from '../batches/preflight.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { excludeForDaemons } from '../neighbours/guards.ts'
-import { drainStep, giveBack } from '../run/drain-step.ts'
-import { beforeCordon } from '../run/hook-steps.ts'
+import type { Course } from '../run/course.ts'
+import { drainStep } from '../run/drain-step.ts'
 import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
-import { awaitDaemons, awaitHealth, markAndCordon, stepOf, uncordon } from '../run/node-step.ts'
+import { awaitDaemons, awaitHealth, cordon, RESTART, uncordon } from '../run/node-step.ts'
 import { releaseNode } from '../state/action.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { describeHold } from '../state/step.ts'
-import { type NextStep, type NodeWithMachine, type StepView, withoutSkipping } from '../state/step-view.ts'
+import { type NextStep, type NodeWithMachine, withoutSkipping } from '../state/step-view.ts'
 import { isAtVersion, withLeadingV } from '../state/version.ts'
 
 interface UpgradingNode extends NodeWithMachine {
@@ -29,19 +29,25 @@ interface UpgradingNode extends NodeWithMachine {
   readonly version: string
 }
 
-export function upgradeStepOf(facts: RunFacts, entry: BatchNode): StepView {
-  const member = facts.byName.get(entry.name)
-  if (member?.machine === undefined) return stepOf(facts, entry)
-  const { machine, node } = member
-  const version = withLeadingV(facts.observed.operation.spec.version ?? '')
-  if (entry.failed !== undefined || entry.skipped !== undefined)
-    return (
-      (excludeForDaemons(facts, entry, node) ? undefined : releaseAfterFailure(entry, member, version)) ??
-      stepOf(facts, entry)
-    )
-  if (node === undefined || machine.state !== 'Running') return { entry, member, ...whileAbsent(facts, entry, member) }
-  return { entry, member, ...nextStep(facts, entry, { member, machine, node, version }) }
+export const UPGRADE: Course = {
+  fate: 'Returns',
+  before: [cordon, drainStep],
+  commit(facts, member) {
+    const isUpgraded = (other: ClusterNode): boolean => other.type === 'control' && isAtVersion(other, versionOf(facts))
+    const isFirstControlNode = member?.type === 'control' && !facts.observed.members.some(isUpgraded)
+    return { step: 'Upgrading', change: { upgrade: isFirstControlNode ? 'Cluster' : 'Node' } }
+  },
+  after(facts, member, entry) {
+    if (member?.machine === undefined) return RESTART.after(facts, member, entry)
+    const { machine, node } = member
+    if (node === undefined || machine.state !== 'Running') return whileAbsent(facts, entry, member)
+    return onceBegun(facts, entry, { member, machine, node, version: versionOf(facts) })
+  },
+  cleanUp: (facts, member, entry) =>
+    (member && releaseAfterFailure(facts, entry, member)) ?? RESTART.cleanUp(facts, member, entry),
 }
+
+const versionOf = ({ observed }: RunFacts): string => withLeadingV(observed.operation.spec.version ?? '')
 
 function whileAbsent({ observed }: RunFacts, entry: BatchNode, { node, machine }: ClusterNode): NextStep {
   const absence = node === undefined ? 'its Node is not registered' : `its machine is ${machine?.state}`
@@ -55,46 +61,25 @@ function whileAbsent({ observed }: RunFacts, entry: BatchNode, { node, machine }
  * Returns the step that uncordons a failed or skipped node if it is Ready, and the provider has either refused or
  * completed its upgrade.
  */
-function releaseAfterFailure(entry: BatchNode, member: ClusterNode, version: string): StepView | undefined {
+function releaseAfterFailure(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
   const { node } = member
-  const isOver = entry.failed?.reason === NodeReason.ProviderRefused || isAtVersion(member, version)
+  const isOver = entry.failed?.reason === NodeReason.ProviderRefused || isAtVersion(member, versionOf(facts))
   if (!isOver || node === undefined || !isHeld(node) || !isServing(member)) return undefined
-  return { entry, member, step: 'Failed', action: releaseNode(node) }
+  return excludeForDaemons(facts, entry, node) ? undefined : { step: 'Failed', action: releaseNode(node) }
 }
 
-function nextStep(facts: RunFacts, entry: BatchNode, on: UpgradingNode): NextStep {
-  const { member, machine, node, version } = on
+function onceBegun(facts: RunFacts, entry: BatchNode, on: UpgradingNode): NextStep | undefined {
+  const { member, machine, version } = on
   const { failure } = machine
   if (failure?.afterAccepting) return refusedStep(failure)
   if (entry.upgrade !== 'Cluster' && isAtVersion(member, version)) return verify(facts, member)
   if (entry.upgrade === 'Cluster' && machine.clusterStepDone) return { step: 'Upgrading', change: { upgrade: 'Node' } }
   if (failure !== undefined && isPermanent(failure)) return refusedStep(failure)
-  const preparation = beforeCordon(facts, member) ?? markAndCordon(facts, entry, node) ?? drainStep(facts, member)
-  if (entry.upgrade === undefined) return begin(facts, entry, on, preparation)
-  return preparation === undefined ? callProvider(facts, entry, on) : afterBeginning(preparation)
+  if (entry.upgrade === undefined) return undefined
+  // Somebody may have uncordoned the node. The provider may already be working on it, so it cannot be skipped any more.
+  const preparation = cordon(facts, member, entry) ?? drainStep(facts, member)
+  return preparation === undefined ? callProvider(facts, entry, on) : withoutSkipping(preparation)
 }
-
-function begin(
-  facts: RunFacts,
-  entry: BatchNode,
-  { member, version }: UpgradingNode,
-  preparation: NextStep | undefined,
-): NextStep {
-  const kept = giveBack(facts, entry, member)
-  if (kept !== undefined) return kept
-  const pending = preparation ?? paused(facts)
-  if (pending !== undefined) return { ...pending, beforeStop: true }
-  const isFirstControlNode =
-    member.type === 'control' &&
-    !facts.observed.members.some((other) => other.type === 'control' && isAtVersion(other, version))
-  return { step: 'Upgrading', change: { upgrade: isFirstControlNode ? 'Cluster' : 'Node' } }
-}
-
-/**
- * Adapts a cordon or drain step for a node whose upgrade has begun. The provider may be working on the node, so it can
- * be neither skipped nor aborted with its batch.
- */
-const afterBeginning = ({ beforeStop: _tooLate, ...preparation }: NextStep): NextStep => withoutSkipping(preparation)
 
 /**
  * Returns a waiting step if the preflight checks fail for the batch. `maxUnavailable` needs no check of its own here:
