@@ -1820,7 +1820,7 @@ spec:
                           description: Whether the drains are paused until the cluster is healthy. The drain timeout then restarts.
                           type: boolean
                         drainStartedAt:
-                          description: When the drain timeout started for the nodes that are being replaced.
+                          description: When the drain timeout started again after a pause, or once the replacements had joined.
                           format: date-time
                           type: string
                         awaitsSuccessors:

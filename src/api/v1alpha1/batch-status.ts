@@ -63,7 +63,9 @@ export const BatchSchema = object('The nodes that are being changed together.', 
   paused: optional(
     flag('Whether the drains are paused until the cluster is healthy. The drain timeout then restarts.'),
   ),
-  drainStartedAt: optional(timestamp('When the drain timeout started for the nodes that are being replaced.')),
+  drainStartedAt: optional(
+    timestamp('When the drain timeout started again after a pause, or once the replacements had joined.'),
+  ),
   awaitsSuccessors: optional(
     flag('Whether the drains are waiting for replacement pods to be Ready, which suspends the drain timeout.'),
   ),

@@ -105,6 +105,8 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     age({ ...world, now: world.now - (lock.proven ? (batch?.soakSeconds ?? 0) * 1000 : 0) }, batch?.startedAt),
     lock.daemons?.sets.length && lock.batches === 1 && batch === undefined ? age(world, lock.lastBatchAt) === '0' : '',
     nodes.join(','),
+    batch?.paused,
+    age(world, batch?.drainStartedAt),
     world.cluster.spec.pace.bakeTime === undefined ? '' : age(world, lock.lastBatchAt),
     age(world, lock.holdSince),
     lock.done ?? 0,

@@ -67,8 +67,7 @@ function failureOf({ facts, views, supply }: Pass): Problem | undefined {
  * drains' clock restarts after a pause, because a forced drain would otherwise delete pods that it never tried to
  * evict.
  */
-function withDrainClock({ facts, batch, course, supply, pause }: Pass): Batch | undefined {
-  if (course.fate !== 'Replaced') return undefined
+function withDrainClock({ facts, batch, supply, pause }: Pass): Batch | undefined {
   const { paused, ...running } = batch
   const isProvisioning = batch.surge && batch.drainStartedAt === undefined
   if (pause.length > 0) return paused || isProvisioning ? undefined : { ...batch, paused: true }
