@@ -23,6 +23,12 @@ export interface Kept {
   readonly problem: Problem | undefined
 }
 
+/**
+ * Returns the pods that must not be evicted yet. A rule receives the pods that earlier rules keep, because those still
+ * count as available. A rule for drains judges the pods on the batch's nodes, and any other rule judges `pods`.
+ */
+export type Rule = (facts: RunFacts, keptEarlier: readonly Kept[], pods: readonly TrimmedPod[]) => readonly Kept[]
+
 export function untilSuccessor(facts: RunFacts, pod: TrimmedPod, workload: Workload, more = ''): Problem {
   const { reason, message } = causeOfShortage(facts, workload)
   return { reason, message: `${podName(pod)} stays until ${workload.name} has a Ready successor (${message})${more}` }

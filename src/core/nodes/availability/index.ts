@@ -53,8 +53,9 @@
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
-import { podName } from '../../drain/pod.ts'
+import { podName, refOfPod } from '../../drain/pod.ts'
 import type { ClusterNode } from '../model.ts'
+import type { NodeAction } from '../state/action.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import {
@@ -63,6 +64,7 @@ import {
   keptForEarlierMembers,
   keptForRollingUpdates,
   keptForWebhooks,
+  type Rule,
 } from './eviction-rules.ts'
 import { keptBySets } from './kept-by-sets.ts'
 import { keptForRoom } from './kept-for-room.ts'
@@ -70,29 +72,57 @@ import { setsOf } from './pod-sets.ts'
 import { keptForProof, keptWhileUntried } from './proof/kept-pods.ts'
 import { soakingPod } from './proof/proof.ts'
 import { hasRestartUnderWay, keptByDrain } from './start-first.ts'
+import { lastStartFirstPods, laterMembers, oneAtATime, protectedPods, webhooksLast } from './test-rules.ts'
 import { isEndpoint, leavingWorkloads, nodeNameOf, podsOfTestedControllers } from './workloads.ts'
 
-/**
- * A rule returns the pods that must not be evicted yet. It receives the pods that earlier rules keep, because those
- * still count as available.
- */
-type Rule = (facts: RunFacts, keptEarlier: readonly Kept[]) => readonly Kept[]
+type Purpose = 'Drain' | 'TestChange' | 'MoveFailingPod' | 'StopDaemon'
 
-/** The rules that keep pods. All of them are applied, in this order. If several keep the same pod, the last one gives the reason. */
-const RULES: readonly Rule[] = [
-  keptForWebhooks,
-  keptForRollingUpdates,
-  keptForEarlierMembers,
-  keptByClosedBudgets,
-  keptBySets,
-  keptWhileUntried,
-  keptForProof,
+const EXEMPT: Rule = () => []
+
+/** A failing pod serves nobody, and a DaemonSet's pod goes down with its machine anyway. Only their budgets protect them. */
+const rule = (Drain: Rule, TestChange: Rule): Record<Purpose, Rule> => ({
+  Drain,
+  TestChange,
+  MoveFailingPod: EXEMPT,
+  StopDaemon: EXEMPT,
+})
+
+/**
+ * What protects a pod, by the purpose of its eviction. The rules are applied in this order. If several keep the same
+ * pod, the last one gives the reason.
+ */
+const RULES: readonly Record<Purpose, Rule>[] = [
+  // A drain's own filters wait for a pod that is annotated do-not-disrupt (`core/drain/filters.ts`).
+  rule(EXEMPT, protectedPods),
+  rule(keptForWebhooks, webhooksLast),
+  rule(keptForRollingUpdates, lastStartFirstPods),
+  rule(keptForEarlierMembers, laterMembers),
+  // The test does not fail over a refused eviction, so it leaves a closed budget to the API server.
+  rule(keptByClosedBudgets, EXEMPT),
+  rule(keptBySets, oneAtATime),
+  // Pods that move back must not wait for a proof of the very change that they leave.
+  rule(keptWhileUntried, EXEMPT),
+  rule(keptForProof, EXEMPT),
 ]
+
+/** Returns the pods that must not be evicted yet for this purpose. Every eviction is judged here. */
+export const keptFrom = (facts: RunFacts, purpose: Purpose, pods: readonly TrimmedPod[]): readonly Kept[] =>
+  RULES.reduce<readonly Kept[]>((earlier, rules) => earlier.concat(rules[purpose](facts, earlier, pods)), [])
+
+/** Returns the actions that evict those of the pods that may go now. A drain sends its evictions itself, by `keptPods`. */
+export function evictions(
+  facts: RunFacts,
+  purpose: Exclude<Purpose, 'Drain'>,
+  pods: readonly TrimmedPod[],
+): NodeAction[] {
+  const kept = new Set(keptFrom(facts, purpose, pods).map(({ pod }) => pod))
+  return pods.filter((pod) => !kept.has(pod)).map((pod) => ({ kind: 'EvictPod', pod: refOfPod(pod) }))
+}
 
 /** Returns the pods that the drains of the batch must not evict yet, by UID. */
 export const keptPods = memoize((facts: RunFacts): ReadonlyMap<string, Kept> => {
   if (facts.profile.drainsPlainly) return new Map()
-  const kept = RULES.reduce<readonly Kept[]>((earlier, rule) => earlier.concat(rule(facts, earlier)), [])
+  const kept = keptFrom(facts, 'Drain', [])
   // A start-first pod that takes its room makes its predecessor look as if it had none, so the rolling update gives the reason then.
   const all = hasRestartUnderWay(facts) ? [...keptForRoom(facts), ...kept] : [...kept, ...keptForRoom(facts)]
   return new Map(all.map((one) => [one.pod.metadata.uid, one]))

@@ -12,7 +12,8 @@ import { MAX_STOPPED_DAEMONS } from '../../../api/v1alpha1/batch-status.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { hasDrainLabel } from '../../drain/filters.ts'
-import { isCritical, isOverdue, podName, refOfPod } from '../../drain/pod.ts'
+import { isCritical, isOverdue, podName } from '../../drain/pod.ts'
+import { evictions } from '../availability/index.ts'
 import { isLive, podsOn } from '../availability/workloads.ts'
 import type { ClusterNode } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -53,6 +54,6 @@ export function stopDaemons(facts: RunFacts, member: ClusterNode, entry: BatchNo
     .filter((pod) => !isFinished(pod) && !isOverdue(pod, now))
   if (left.length === 0 || now >= momentOf(stoppingDaemons.since, 0) + MAX_DAEMON_STOP_MS) return undefined
   const waits = `its DaemonSet pods are stopping: ${someOf(left.map(podName))}`
-  const due = left.find(isLive)
-  return { step, waits, ...(due && { action: { kind: 'EvictPod', pod: refOfPod(due) } }) }
+  const [action] = evictions(facts, 'StopDaemon', left.filter(isLive))
+  return { step, waits, ...(action && { action }) }
 }

@@ -18,8 +18,9 @@ import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock, Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Suspicion, WatchedNode } from '../../../api/v1alpha1/proof-status.ts'
-import { controllerKey, ownerName, refOfPod } from '../../drain/pod.ts'
+import { controllerKey, ownerName } from '../../drain/pod.ts'
 import { sameStatus } from '../../status-equality.ts'
+import { evictions } from '../availability/index.ts'
 import { isNeededByLoadBalancer } from '../availability/load-balancers.ts'
 import { createdAt, hasCrashedBefore, scheduledAt } from '../availability/pod-health.ts'
 import {
@@ -220,10 +221,12 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
   const since = momentOf(suspicion.movingSince, 0)
   // On a suspect node that is not cordoned, only pods from before the test are evicted. Their replacements can land on
   // the same node, and would otherwise be evicted over and over.
-  const evictions = (facts.now < since + PATIENCE_MS ? movable : [])
-    .filter((pod) => createdAt(pod) < since || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none')
-    .map((pod): NodeAction => ({ kind: 'EvictPod', pod: refOfPod(pod) }))
-  const actions = [cordons, taintOnly(facts, testedTargets(facts)), evictions].find(({ length }) => length > 0)
+  const due = (facts.now < since + PATIENCE_MS ? movable : []).filter(
+    (pod) => createdAt(pod) < since || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none',
+  )
+  const actions = [cordons, taintOnly(facts, testedTargets(facts)), evictions(facts, 'MoveFailingPod', due)].find(
+    ({ length }) => length > 0,
+  )
   const message = `moving the pods that fail on ${named(suspicion.nodes)}, to see whether they run elsewhere`
   const waiting = waitingFor(facts, message)
   if (actions !== undefined) return { ...waiting, actions }

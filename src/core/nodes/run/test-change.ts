@@ -7,23 +7,19 @@
  * 3. If the check then passes for a whole soak time, the nodes stay cordoned as suspect. Otherwise they are uncordoned.
  */
 
-import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Suspicion } from '../../../api/v1alpha1/proof-status.ts'
 import { plural } from '../../../base/plural.ts'
-import { controllerKey, podName, refOfPod } from '../../drain/pod.ts'
-import { podsByService } from '../../drain/services.ts'
+import { controllerKey, podName } from '../../drain/pod.ts'
+import { evictions, keptFrom } from '../availability/index.ts'
 import { createdAt } from '../availability/pod-health.ts'
-import { type PodSet, setsOf } from '../availability/pod-sets.ts'
 import { soakMs } from '../availability/proof/proof.ts'
 import { hasFailedSoaks, hasPassedSoak, movedPodsOnTargets } from '../availability/proof/service-soak.ts'
 import { targetNodes } from '../availability/proof/targets.ts'
 import { witnessesOf, workloadsOnTrial } from '../availability/proof/untried.ts'
-import { podWebhooks } from '../availability/webhooks.ts'
-import { disturbedWorkloads, shortfall } from '../availability/workload-health.ts'
-import { isReadyPod, nodeNameOf, workloadOfPod } from '../availability/workloads.ts'
+import { hasShortWorkload } from '../availability/test-rules.ts'
+import { nodeNameOf } from '../availability/workloads.ts'
 import { taintOnly } from '../neighbours/node-labels.ts'
-import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { serviceChecks } from '../state/checks.ts'
 import { named } from '../state/problem.ts'
@@ -70,16 +66,16 @@ const update = (facts: RunFacts, suspicion: Suspicion): Step => ({ ...storeSuspi
  */
 function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const changed = targetNodes(facts)
-  const { movable = [], pinned = [] } = Object.groupBy(movedPodsOnTargets(facts, suspicion.controllers), (pod) =>
-    fitsOutside(facts, pod, changed) ? 'movable' : 'pinned',
+  const held = protectedIn(facts, suspicion).map(({ pod }) => pod)
+  const pods = movedPodsOnTargets(facts, suspicion.controllers).filter((pod) => !held.includes(pod))
+  const { movable = [], pinned = [] } = Object.groupBy(
+    pods.toSorted((a, b) => (podName(a) < podName(b) ? -1 : 1)),
+    (pod) => (fitsOutside(facts, pod, changed) ? 'movable' : 'pinned'),
   )
   // The replacement of an evicted pod may land on another changed node, which then has to be tested too.
   const nodes = unique([...suspicion.nodes, ...movable.map(nodeNameOf)])
   if (nodes.length > suspicion.nodes.length) return update(facts, { ...suspicion, nodes })
-  const isShort = disturbedWorkloads(facts).some(
-    (health) => facts.requires.readyPods && shortfall(health, health.baseline) > 0,
-  )
-  if (movable.length === 0 && !isShort) return undefined
+  if (movable.length === 0 && !hasShortWorkload(facts)) return undefined
   // On a node that is not cordoned, only pods from before the test are evicted. Their replacements can land on the same
   // node, and would otherwise be evicted over and over.
   const due = movable.filter(
@@ -89,7 +85,7 @@ function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const steps = [
     cordonSuspects(facts, suspicion, pinned),
     taintOnly(facts, changed),
-    nextEvictions(facts, webhooksLast(facts, due, isShort)),
+    evictions(facts, 'TestChange', due),
   ]
   return {
     ...waitingFor(facts, `${suspicion.cause}; moving pods off ${named(nodes)}, to see whether that helps`),
@@ -97,41 +93,9 @@ function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   }
 }
 
-/**
- * Leaves out the pods of admission webhooks until the other pods have moved and are Ready. Their successors would
- * otherwise be refused, or be created without their sidecars.
- */
-function webhooksLast(
-  { observed: { scheduling } }: RunFacts,
-  pods: readonly TrimmedPod[],
-  isShort: boolean,
-): readonly TrimmedPod[] {
-  const serving = new Set(
-    scheduling &&
-      podWebhooks(scheduling).flatMap(({ service }) => (service && podsByService(scheduling).get(service)) ?? []),
-  )
-  const others = pods.filter((pod) => !serving.has(pod))
-  return others.length > 0 || isShort ? others : pods
-}
-
-/**
- * Evicts at most one Ready pod of each workload and Service at a time, and only once the previous one has a Ready
- * successor. Pods that are not Ready are evicted without that limit.
- */
-function nextEvictions(facts: RunFacts, pods: readonly TrimmedPod[]): NodeAction[] {
-  const taken = new Set<PodSet>()
-  const isBusy = (set: PodSet): boolean =>
-    taken.has(set) || set.expected > 0 || set.available <= (set.floor?.count ?? 0)
-  return pods
-    .toSorted((a, b) => (podName(a) < podName(b) ? -1 : 1))
-    .flatMap((pod): NodeAction[] => {
-      const sets = isReadyPod(facts, pod) ? setsOf(facts, pod) : []
-      const isLast = (workloadOfPod(facts, pod)?.wanted ?? 0) > 1 && sets[0]?.available === 1
-      if (isLast || sets.some(isBusy)) return []
-      for (const set of sets) taken.add(set)
-      return [{ kind: 'EvictPod', pod: refOfPod(pod) }]
-    })
-}
+/** Returns the moved pods that are protected from the test for as long as it lasts. */
+const protectedIn = (facts: RunFacts, { controllers }: Suspicion) =>
+  keptFrom(facts, 'TestChange', movedPodsOnTargets(facts, controllers)).filter(({ problem }) => problem)
 
 function judge(facts: RunFacts, suspicion: Suspicion): Step {
   const { cause, nodes, pods = 0 } = suspicion
@@ -139,10 +103,12 @@ function judge(facts: RunFacts, suspicion: Suspicion): Step {
     update(facts, { ...suspicion, culprit, concluded: true, cause: truncate(`${finding} (${cause})`) })
   const left = movedPodsOnTargets(facts, suspicion.controllers).length
   const where = named(nodes)
+  const [held] = protectedIn(facts, suspicion)
+  const because = held?.problem === undefined ? '' : `, because ${held.problem.message}`
   if (left >= pods)
     return conclude(
       'Workloads',
-      `the service suffers, and the pods on ${where} could not be moved to test whether the change is the cause`,
+      `the service suffers, and the pods on ${where} could not be moved to test whether the change is the cause${because}`,
     )
   const movedAt = momentOf(suspicion.movedAt, 0)
   // A run may be resumed without its checks.
@@ -156,6 +122,6 @@ function judge(facts: RunFacts, suspicion: Suspicion): Step {
     )
   if (facts.now < movedAt + Math.max(TEST_MS, 2 * soakMs(facts)))
     return waitingFor(facts, `the moved pods have left ${where}; the service checks now show whether that has helped`)
-  const remainder = left === 0 ? '' : `, although ${plural(left, 'pod')} could not leave`
+  const remainder = left === 0 ? '' : `, although ${plural(left, 'pod')} could not leave${because}`
   return conclude('Workloads', `the service suffers, and moving the pods off ${where} did not help${remainder}`)
 }
