@@ -1,6 +1,6 @@
 /**
  * Watches changed and new nodes until they accept pods and pass their per-node health checks. A node's taints are stored
- * when its batch begins, or when a new node goes into service, so that later taints can be told from them.
+ * when its batch begins, when a new node goes into service, or when a staying node takes a moved pod, so that later taints can be told from them.
  */
 
 import { formatTimestamp } from '../../../../api/timestamp.ts'
@@ -24,7 +24,10 @@ import { completedRestart } from '../../state/restart.ts'
 import { differs, isServing, momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { bounded } from '../../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../../state/suspect.ts'
+import { createdAt } from '../pod-health.ts'
+import { nodeNameOf } from '../workloads.ts'
 import { lacksProof } from './proof.ts'
+import { movedPodsOnTargets } from './service-soak.ts'
 import { testedTargets } from './targets.ts'
 
 /** The maximum number of healthy nodes from earlier batches that stay watched until a moved pod has proven the change. */
@@ -99,7 +102,8 @@ export function openNodeChecks(
   facts: RunFacts,
   { name, verified }: WatchedNode,
 ): { check: NodeHealthCheck; result: HealthFacts }[] {
-  return (verified ? [] : nodeChecks(facts))
+  // A staying node has had no change that its checks could confirm.
+  return (verified || facts.profile.fate === 'Removed' ? [] : nodeChecks(facts))
     .map((check) => ({ check, result: { ...resultOfCheck(facts, check, name), node: name } }))
     .filter(({ result }) => result.passes === 0)
 }
@@ -129,9 +133,8 @@ function stillWatched(facts: RunFacts, stored: readonly WatchedNode[]): WatchedN
 }
 
 /** Returns `status.operation.watched` for a new batch of these nodes, which records their taints before the change. */
-export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): WatchedNode[] | undefined {
+export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): WatchedNode[] {
   const { fate } = facts.profile
-  if (fate === 'Removed') return undefined
   const stored = watchedIn(facts.lock, facts.observed.cluster)
   const earlier = stillWatched(facts, stored).filter(({ name }) => !members.some((member) => member.name === name))
   const claimed = (fate === 'Returns' ? members : []).flatMap((member) => {
@@ -144,7 +147,7 @@ export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): W
   return [...earlier.slice(-MAX_RECORDED), ...claimed]
 }
 
-/** Returns the `status.operation.watched` with these replacements, which have just gone into service with the taints that they may have. */
+/** Returns the `status.operation.watched` with these new or staying nodes, whose present taints are accepted. */
 export function watchedWithNew({ lock, batch, observed }: RunFacts, members: readonly ClusterNode[]): WatchedNode[] {
   const earlier = watchedIn(lock, observed.cluster).filter(({ name }) => !members.some((one) => one.name === name))
   const claimedAt = batch?.startedAt ?? lock.startedAt
@@ -152,6 +155,15 @@ export function watchedWithNew({ lock, batch, observed }: RunFacts, members: rea
     omitUndefined<WatchedNode>({ name, claimedAt, taints: bounded(barrierIdsOf(node), MAX_TAINTS) }),
   )
   return [...earlier, ...added].slice(-MAX_EVICTED)
+}
+
+/** Returns the staying nodes that have taken a pod from the running batch, and are not watched yet. */
+export function newHosts(facts: RunFacts): ClusterNode[] {
+  const { profile, batch, lock } = facts
+  if (profile.fate !== 'Removed' || batch === undefined || (lock.watched?.length ?? 0) >= MAX_EVICTED) return []
+  const moved = movedPodsOnTargets(facts).filter((pod) => createdAt(pod) >= momentOf(batch.startedAt, 0))
+  const names = [...new Set(moved.map(nodeNameOf))].filter((name) => !lock.watched?.some((one) => one.name === name))
+  return names.flatMap((name) => facts.byName.get(name) ?? [])
 }
 
 /** Returns the `status.unverifiedNodes` to write when the operation ends. */

@@ -31,7 +31,7 @@ import { withServiceSoak } from '../proof/service-soak.ts'
 import { withChanged, withProof } from '../proof/soak-record.ts'
 import { newReplacements } from '../proof/targets.ts'
 import { dueTrialProblem, trialPodOf } from '../proof/trial-pod.ts'
-import { watchedWith, watchedWithNew } from '../proof/watched-nodes.ts'
+import { newHosts, watchedWith, watchedWithNew } from '../proof/watched-nodes.ts'
 import { newRestarts, restartActions, restartNotes } from '../start-first.ts'
 import { shortfall, workloadHealth } from '../workload-health.ts'
 import {
@@ -138,11 +138,12 @@ function withVictims(facts: RunFacts): { lock: OperationLock; dueAt?: number } |
   return { lock: omitUndefined<OperationLock>({ ...lock, preempted, workloads: withLatest(lock.workloads, records) }) }
 }
 
-/** Returns the lock with the replacements that have just gone into service, or undefined if there are none. */
+/** Returns the lock with the replacements that have just gone into service and the staying nodes that have just taken a pod, if there are any. */
 function withNewTargets(facts: RunFacts): { lock: OperationLock; dueAt?: number } | undefined {
   const joined = newReplacements(facts)
   const names = joined.map(({ name }) => name)
-  return joined[0] && { lock: { ...withChanged(facts.lock, names), watched: watchedWithNew(facts, joined) } }
+  const added = [...joined, ...newHosts(facts)]
+  return added[0] && { lock: { ...withChanged(facts.lock, names), watched: watchedWithNew(facts, added) } }
 }
 
 const PAUSE_PER_WORKLOAD_MS = 20
