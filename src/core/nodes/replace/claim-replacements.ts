@@ -13,6 +13,7 @@ import { fnv1a32 } from '../../../base/fnv.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { isPostponed } from '../availability/long-jobs.ts'
 import { beforeBatch } from '../availability/records/records.ts'
+import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { type BatchSelection, bootIdOf, pickBatch, type Work } from '../batches/pick-batch.ts'
 import { leavesOut } from '../limits/left-out.ts'
 import { imageChangesWith } from '../limits/repair.ts'
@@ -51,7 +52,9 @@ export function pickReplacements(facts: RunFacts, work: Work): BatchSelection | 
   const { observed } = facts
   const pick = pickBatch(facts, work)
   if (pick?.members.some((member) => notInService(observed, member) !== undefined)) return pick
-  const next = work.queue[0]?.candidates.filter((member) => !isPostponed(facts, member)) ?? []
+  const due = work.queue[0]?.candidates.filter((member) => !isPostponed(facts, member)) ?? []
+  const drainable = due.filter(({ name }) => !undrainableNodes(facts).has(name))
+  const next = drainable.length > 0 ? drainable : due
   const member = [...resolveSpares(facts, next), ...surplusOfGroups(facts, next)].find(
     (one) => leavesOut(facts, one) === undefined,
   )

@@ -69,7 +69,7 @@ const INTERRUPTIONS = [
   row(podsNeedTheNode, 'Postpone', 'Postpone', 'Withdraw', 'Withdraw'),
   row(longJob, 'Postpone', 'Postpone', 'Defer', 'Withdraw'),
   row(onlyCopy, 'Ignore', 'Postpone', 'Defer', 'Fail'),
-  row(blockedBeforeOthers, 'Postpone', 'Postpone', 'Ignore', 'Ignore'),
+  row(blockedBeforeOthers, 'Postpone', 'Postpone', 'Defer', 'Ignore'),
   row(windowClosed, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
   row(anotherNodeDied, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
   row(deadNodeRecovered, 'Ignore', 'Ignore', 'Withdraw', 'Ignore'),
@@ -181,13 +181,14 @@ const isBlocked = (facts: RunFacts, member: ClusterNode): boolean =>
  * The pod may have become a blocker only after the batch started. `heldProblem` has to report the node too, so that the
  * next batch does not simply take it again.
  *
- * It also applies if an earlier node of the batch is blocked as well. Each of them may keep a member of a database until
- * the other node is back, so one has to give way.
+ * It also applies beside other nodes of the batch, whose drains may be waiting for this one. If all are blocked, each
+ * may keep a member of a database until the other node is back, so all but the first give way.
  */
 function blockedBeforeOthers({ facts }: Situation, { member }: StepView) {
   if (member === undefined || !isBlocked(facts, member)) return false
   const message = 'its drain is blocked, and other nodes can go first'
-  if (nodesToDrain(facts).find((one) => isBlocked(facts, one)) !== member) return message
+  const draining = nodesToDrain(facts)
+  if (draining[0] !== member || !draining.every((one) => isBlocked(facts, one))) return message
   const undrainable = undrainableNodes(facts)
   const candidates = workOf(facts).queue.flatMap((stage) => (stage.group.name === member.group ? stage.candidates : []))
   return candidates.some(({ name }) => !facts.entries.has(name) && !undrainable.has(name)) && message
