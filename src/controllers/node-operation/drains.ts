@@ -160,7 +160,7 @@ export class Drains {
   #observed(context: DrainContext): (DrainObserved & NodeDrain)[] {
     const { cluster, session, members } = context
     const lock = lockOf(cluster)
-    const { soakSeconds = 0, awaitsNodeSince, movedClaims } = lock?.batch ?? {}
+    const { movedClaims } = lock?.batch ?? {}
     const facts = lock && runFacts(context, lock, this.#deps.clock.now())
     const restartedAt = momentOf(lock?.batch?.drainStartedAt, 0)
     const shared = {
@@ -179,8 +179,7 @@ export class Drains {
         ...shared,
         ...drain,
         startedAt: Math.max(drain.startedAt, restartedAt),
-        operationDeadline:
-          facts && (soakSeconds > 0 || awaitsNodeSince) ? deadlineOf(facts, name) : drain.operationDeadline,
+        operationDeadline: facts ? deadlineOf(facts, name) : drain.operationDeadline,
         policy: { ...drainPolicyOf(context), ...drain.overrides },
         unservedClaims:
           movedClaims && drain.overrides?.awaitSuccessors
