@@ -4,6 +4,7 @@ import { DAEMON_SETS, DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { isReady } from '../../explore/clusters/api-server.ts'
+import { isCordonedByKobe } from '../../explore/clusters/course.ts'
 import { scripted } from '../../explore/clusters/tenants.ts'
 import { appOf, type Cell } from './cell.ts'
 import { daemonSet, deployment, type Expectation, type Hazard, statefulSet, type Traits } from './hazard.ts'
@@ -225,10 +226,16 @@ export const MACHINES = {
       let rebuiltAt = cell.clock.now() + REBUILD_MS
       const passes = (): boolean => cell.clock.now() >= rebuiltAt
       cell.check = { role: 'Recovery', passes }
+      // The user has allowed the nodes of one batch to go together, so a rebuild holds only the nodes that begin later.
+      let sameBatch: string[] = []
       cell.onDown(() => {
         rebuiltAt = cell.clock.now() + REBUILD_MS
+        const cordoned = cell.companions.length > 0 ? cell.api.all(NODES).filter(isCordonedByKobe) : []
+        sameBatch = cell.way.fate === 'removed' ? [] : cordoned.map(({ metadata }) => metadata.name)
       })
-      cell.onEviction(({ spec }) => passes() || cell.harm(`${spec.nodeName} was drained during a rebuild`))
+      cell.onEviction(({ spec: { nodeName } }) => {
+        if (!passes() && !sameBatch.includes(nodeName)) cell.harm(`${nodeName} was drained during a rebuild`)
+      })
     },
     expects: () => SUCCEEDS,
   },

@@ -27,6 +27,7 @@ import {
   targetVersion,
   upgradeJobOf,
 } from '../state/hooks.ts'
+import { isGoingDown } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
 import { differs, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep } from '../state/step-view.ts'
@@ -178,12 +179,9 @@ export function createJob(facts: RunFacts, { name, title, settings, node, when }
   return { kind: 'CreateJob', node, job, title, changesNothing: when === 'Pull' || isCheck }
 }
 
-/**
- * Returns true if the provider may already have been asked to stop, upgrade or terminate the node. It is then too late
- * to run the hooks that precede that.
- */
+/** Returns true if it is too late to run the hooks that precede a stop, an upgrade or a termination. */
 const hasBegun = ({ lock }: RunFacts, entry: BatchNode | undefined): boolean =>
-  (entry?.upgrade ?? entry?.stopRequestedAt ?? entry?.terminateRequestedAt ?? lock.scale?.removingSince) !== undefined
+  isGoingDown(entry) || lock.scale?.removingSince !== undefined
 
 function asStep(facts: RunFacts, step: NodeStep, { name }: ClusterNode, tasks: readonly Task[]): NextStep | undefined {
   const next = hasBegun(facts, facts.entries.get(name)) ? undefined : nextTask(facts, tasks)

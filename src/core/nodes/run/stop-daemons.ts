@@ -16,6 +16,7 @@ import { isCritical, isOverdue, podName } from '../../drain/pod.ts'
 import { evictions } from '../availability/index.ts'
 import { isLive, podsOn } from '../availability/workloads.ts'
 import type { ClusterNode } from '../model.ts'
+import { isGoingDown } from '../state/node-progress.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing, MAX_DAEMON_STOP_MS, momentOf } from '../state/run-facts.ts'
 import type { NextStep } from '../state/step-view.ts'
@@ -45,8 +46,7 @@ export function stopDaemons(facts: RunFacts, member: ClusterNode, entry: BatchNo
     // The pods are stored first, so that they can be told from their successors on the same node.
     const pods = onNode.filter(isToBeStopped).map(({ metadata }) => metadata.uid)
     const since = formatTimestamp(now)
-    const isTooLate = (entry.terminateRequestedAt ?? entry.stopRequestedAt) !== undefined
-    if (pods.length === 0 || isTooLate) return undefined
+    if (pods.length === 0 || isGoingDown(entry)) return undefined
     return { step, change: { stoppingDaemons: { pods: pods.slice(0, MAX_STOPPED_DAEMONS), since } } }
   }
   const left = onNode

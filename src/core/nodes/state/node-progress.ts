@@ -42,3 +42,7 @@ export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode
   const member = byName.get(name)
   return member?.machine === undefined || member.machine.id === machineId ? member : undefined
 }
+
+/** Returns true if the provider may already have been asked to stop, upgrade or terminate the node. */
+export const isGoingDown = (entry: BatchNode | undefined): boolean =>
+  (entry?.upgrade ?? entry?.stopRequestedAt ?? entry?.terminateRequestedAt) !== undefined

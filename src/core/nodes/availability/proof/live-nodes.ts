@@ -9,10 +9,11 @@ import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import type { LeaseReading } from '../../model.ts'
 import { isSilent, lostNodes } from '../../state/leases.ts'
+import { isGoingDown } from '../../state/node-progress.ts'
 import { named, type Problem } from '../../state/problem.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { hasMembers } from '../members.ts'
-import { findWorkload, isEndpoint, leavingWorkloads, nodeNameOf } from '../workloads.ts'
+import { findWorkload, isEndpoint, leavingNodes, leavingWorkloads, nodeNameOf } from '../workloads.ts'
 import { hasPodsNeedingBatch, nodesOfProof } from './proof.ts'
 import { testedTargets } from './targets.ts'
 import { closedProblem, lastBatchOf, returnedNodes } from './watched-nodes.ts'
@@ -44,8 +45,9 @@ function foreignReplacements(facts: RunFacts): string[] {
 }
 
 /**
- * Returns the Ready nodes outside of the batch that must be alive for the operation to go on: those of the last batch,
- * those that are testing the change, and those that run other members of a moved database.
+ * Returns the Ready nodes that must be alive for the operation to go on: those of the last batch,
+ * those that are testing the change, and those that run other members of a moved database. A node of the batch counts only
+ * while it is drained beside another one.
  */
 export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
   const returned = returnedNodes(facts)
@@ -61,7 +63,9 @@ export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
     ...nodesOfOtherMembers(facts),
     ...silent,
   ]
-  return [...new Set(names)].filter((name) => !facts.entries.has(name) && facts.byName.get(name)?.node?.ready)
+  const draining = [...leavingNodes(facts).keys()].filter((name) => !isGoingDown(facts.entries.get(name)))
+  const counts = (name: string): boolean => !facts.entries.has(name) || (draining.length > 1 && draining.includes(name))
+  return [...new Set(names)].filter((name) => counts(name) && facts.byName.get(name)?.node?.ready)
 })
 
 /** Returns the nodes outside of the batch whose Ready condition has just become Unknown. Their Leases show when they really stopped. */
