@@ -1,6 +1,7 @@
 /** Copies the statuses that a run's controller keeps in memory into the run's stored record. */
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { runMemoryOf } from '../nodes/state/lifetimes.ts'
 import { sameStatus } from '../status-equality.ts'
 import type { RunRecord } from './record.ts'
 
@@ -17,11 +18,10 @@ export function needsCopy(record: RunRecord, { cluster, operation }: Statuses, i
 
 /** Returns the record with these statuses, and with what a resume needs from an operation that has ended. */
 export function withStatuses(record: RunRecord, { cluster, operation }: Statuses): RunRecord {
-  const { batch, daemons } = cluster?.operation ?? {}
-  const last: RunRecord['lastBatch'] = batch ? omitUndefined({ group: batch.group, daemons }) : record.lastBatch
-  // While an operation runs, its lock has the records of what has moved.
-  const keepsMoves = cluster?.operation === undefined && record.options.retirement !== undefined
-  const { workloads, evicted } = (keepsMoves && (record.cluster?.operation ?? last)) || {}
-  const lastBatch = last && omitUndefined<typeof last>({ ...last, workloads, evicted })
+  const lock = cluster?.operation
+  const group = lock?.batch?.group ?? record.lastBatch?.group
+  // While an operation runs, its lock has these records, so they are copied only when it has ended.
+  const kept = lock === undefined ? runMemoryOf(record.cluster?.operation ?? record.lastBatch ?? {}) : {}
+  const lastBatch = group === undefined ? undefined : { group, ...kept }
   return omitUndefined<RunRecord>({ ...record, cluster, operation, lastBatch })
 }

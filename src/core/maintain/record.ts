@@ -5,12 +5,13 @@
 
 import type { MakeRoom } from '../../api/v1alpha1/make-room.ts'
 import { DEFAULT_ROOM } from '../../api/v1alpha1/make-room.ts'
-import type { ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import type { Overrides } from '../../api/v1alpha1/overrides.ts'
 import type { Capabilities, CommandLineWay } from '../nodes/provider-facts.ts'
 import type { RolloutRequest } from '../nodes/state/cluster-insight.ts'
+import type { RunMemory } from '../nodes/state/lifetimes.ts'
 
 /** The namespace and name of both the ConfigMap that stores the record and the Lease that keeps a second run from starting. */
 export const RUN_OBJECT = { namespace: 'kube-system', name: 'kobe-maintain' } as const
@@ -155,7 +156,7 @@ export interface RunRecord {
    * because the operation that recorded them has ended. A retirement also keeps the workloads that it has moved, so that
    * its resume ends no machine while one of them is down again.
    */
-  readonly lastBatch?: { readonly group: string } & Pick<OperationLock, 'daemons' | 'workloads' | 'evicted'>
+  readonly lastBatch?: { readonly group: string } & RunMemory
 }
 
 export function wayOfRun({ retirement, drill }: RunOptions): CommandLineWay {

@@ -8,7 +8,7 @@ import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
 import type { Suspicion } from '../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { NO_PROOF } from '../nodes/availability/proof/soak-record.ts'
+import { after } from '../nodes/state/lifetimes.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
 import { currentBootId, idOf, isSubjectOf, isSuspectOfRun, nodesByName } from './node-changes.ts'
 import {
@@ -165,7 +165,7 @@ export function interruptedTest(record: RunRecord, nodes: readonly Node[]): Susp
  * count as recovered, so that a new revision clears them as it clears the damage.
  */
 function earlierMoves({ lastBatch, options }: RunRecord, hasBatch: boolean): Partial<OperationLock> {
-  const { workloads, evicted } = (!options.overrides?.acceptDamage && lastBatch) || {}
+  const { workloads, evicted } = (options.retirement && !options.overrides?.acceptDamage && lastBatch) || {}
   if (workloads === undefined) return {}
   if (!hasBatch) return { workloads: workloads.filter(({ recovered }) => recovered) }
   return omitUndefined({ workloads: workloads.map((one) => ({ ...one, recovered: true })), evicted })
@@ -187,6 +187,7 @@ export function resumedStatus(
   const { daemons } = record.lastBatch ?? {}
   const inBatch = daemons?.nodes.filter((one) => batch?.nodes.some((entry) => entry.name === one.name)) ?? []
   const test = interruptedTest(record, nodes)
+  const killed = record.cluster?.operation
   const operation = omitUndefined<OperationLock>({
     type: 'Rollout',
     from: 'Running',
@@ -195,19 +196,13 @@ export function resumedStatus(
     wanted: NODE_GROUPS.map((group) => ({ name: group.name, settings: {} })),
     daemons: daemons && { ...daemons, nodes: inBatch },
     ...earlierMoves(record, batch !== undefined),
-    ...record.cluster?.operation,
+    // The run may resume with a different command, so the change has to be proven harmless again.
+    ...(killed && after(killed, 'Wait', 'Failure', 'Proof', 'Targets', 'Attempt')),
     name,
     uid,
     batch,
     done: finishedCount(record),
-    outcome: undefined,
-    holdSince: undefined,
-    recoveryWaitSince: undefined,
-    skipped: undefined,
-    // The run may resume with a different command, so the change has to be proven harmless again.
-    ...NO_PROOF,
-    failingSince: undefined,
-    changed: test && record.cluster?.operation?.changed,
+    changed: test && killed?.changed,
     suspicion: test,
   })
   return { ...record.cluster, state: 'Updating', operation }

@@ -11,7 +11,7 @@ import { idleFacts } from '../../controllers/cluster/members.ts'
 import { markOwnerOf, RUN_MARKS } from '../../controllers/cluster/node-mark.ts'
 import { trimNode } from '../../controllers/cluster/trim.ts'
 import { changeOf, isRefusal, type NodeChange, patchNode } from '../../controllers/cluster/write-node.ts'
-import { planRelease, planRetiredMark, type RunEnd } from '../../core/maintain/plan-release.ts'
+import { planRetiredMark, planRunEnd, type RunEnd } from '../../core/maintain/plan-run-end.ts'
 import type { RunRecord } from '../../core/maintain/record.ts'
 import { isRetired } from '../../core/maintain/retired-nodes.ts'
 import { hasRotationTaint } from '../../core/nodes/neighbours/node-labels.ts'
@@ -109,7 +109,7 @@ export async function releaseNodes(client: KubeClient, nodes: readonly Node[], e
   const refused: UnreleasedNode[] = []
   const isAlone = !isOperatorAtWork(nodes, end.now)
   for (const node of nodes) {
-    const writes = planRelease({ node, facts: idleFacts(node), isOwner: markedUntil(node, 'run') > 0, isAlone }, end)
+    const writes = planRunEnd({ node, facts: idleFacts(node), isOwner: markedUntil(node, 'run') > 0, isAlone }, end)
     const changes = [...writes.map((one) => changeOf(RUN_MARKS, one, end.now)), planRetiredMark(node, end) ?? []].flat()
     if (changes.length === 0) continue
     await patch(client, node, mergeChanges(changes)).catch((error: unknown) => {

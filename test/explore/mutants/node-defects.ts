@@ -18,8 +18,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'nodes that are unavailable already do not count against the budget',
     breaks: 'N1',
     file: `${NODES}/run/plan-batch.ts`,
-    find: 'return unavailable < budget\n',
-    replace: 'return unavailable < 99\n',
+    find: 'if (unavailable < budget)',
+    replace: 'if (unavailable < 99)',
     worlds: ['nodes-by-hand-other'],
   },
   {
@@ -42,8 +42,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a stop does not look at the rest of the cluster',
     breaks: 'N1',
     file: `${NODES}/run/plan-batch.ts`,
-    find: 'if (hold[0] !== undefined) return describeHold',
-    replace: 'if (hold.length > 99) return describeHold',
+    find: 'return (action ?? change) === undefined',
+    replace: 'return true',
     worlds: ['nodes-quorum-flap', 'nodes-flap', 'nodes-etcd-sick'],
   },
   {
@@ -226,8 +226,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a batch has no deadline',
     breaks: 'C23',
     file: `${NODES}/run/plan-batch.ts`,
-    find: 'facts.now < deadlineOf(facts)',
-    replace: 'facts.now < deadlineOf(facts) * 2',
+    find: 'facts.now < deadlineOf(facts, entry.name)',
+    replace: 'facts.now < Infinity',
     worlds: ['nodes-never-back'],
   },
   {

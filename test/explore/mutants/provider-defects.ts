@@ -39,9 +39,9 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a restart in place skips the quorum check',
     breaks: 'N2',
-    file: `${RUN}/machine-step.ts`,
-    find: 'on.machine, action), beforeStop: true',
-    replace: 'on.machine, action)',
+    file: `${RUN}/plan-batch.ts`,
+    find: 'pause === undefined || !beforeStop ||',
+    replace: "pause === undefined || action?.kind === 'RebootMachine' || !beforeStop ||",
     worlds: ['nodes-reboot-quorum'],
   },
   {
@@ -135,9 +135,9 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
   {
     name: "a batch ignores another operator's mark",
     breaks: 'N8',
-    file: `${RUN}/plan-batch.ts`,
-    find: 'fatal !== undefined &&',
-    replace: 'false &&',
+    file: `${RUN}/interruptions.ts`,
+    find: "row(mustYield, 'Fail',",
+    replace: "row(mustYield, 'Ignore',",
     worlds: ['nodes-rival'],
   },
 ]

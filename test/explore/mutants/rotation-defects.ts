@@ -21,7 +21,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the drain does not wait for the replacement',
     breaks: 'N1',
-    file: 'src/core/nodes/replace/plan-replace-batch.ts',
+    file: 'src/core/nodes/run/plan-batch.ts',
     find: 'batch.surge && supply.waits !== undefined',
     replace: 'false',
     worlds: ['rotation-plain'],
@@ -78,8 +78,8 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
     name: 'a resume keeps the expired timeout',
     breaks: 'L13',
     file: 'src/core/nodes/run/auto-freeze.ts',
-    find: 'holdSince: _restarted, ',
-    replace: '',
+    find: "after(lock, 'Wait', 'Failure')",
+    replace: "after(lock, 'Failure')",
     worlds: ['rotation-hasty-asg-0'],
   },
   {

@@ -34,9 +34,9 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
     ],
     [
       'a rotation keeps its drained node from the pods',
-      'replace/plan-replace-batch',
-      '(lock.freeze ?? lock.suspicion)',
-      'lock.freeze',
+      'run/interruptions',
+      "row(targetIsSuspect, 'Withdraw', 'Withdraw', 'Withdraw',",
+      "row(targetIsSuspect, 'Withdraw', 'Withdraw', 'Ignore',",
       'pods fail the service check under rotate',
     ],
     [
@@ -93,7 +93,7 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
     [
       "a machine goes with a Service's last DaemonSet pod",
       REMOVAL,
-      'return problem && keepMachine(facts, problem)',
+      'return problem && keepMachine(facts, member, problem)',
       'return undefined',
       'the other daemon pods fail during the drain under scale',
     ],
@@ -104,13 +104,7 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
       '',
       'a served daemon fits only old nodes under scale',
     ],
-    [
-      'DaemonSet pods get no signal',
-      REMOVAL,
-      ' ?? stopDaemons(facts, entry, member)',
-      '',
-      'a log shipper has to flush under rotate',
-    ],
+    ['DaemonSet pods get no signal', REMOVAL, '  stopDaemons,\n', '', 'a log shipper has to flush under rotate'],
     [
       'DaemonSet pods are not waited for',
       DAEMONS,
@@ -146,8 +140,8 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
     [
       'an untried workload moves all of its pods at once',
       'availability/index',
-      '  keptWhileUntried,\n  keptForProof',
-      '  keptForProof',
+      'rule(keptWhileUntried,',
+      'rule(EXEMPT,',
       'a workload crashes after others have passed under rotate',
     ],
     [

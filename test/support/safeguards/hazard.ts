@@ -102,7 +102,7 @@ export interface Hazard {
 }
 
 /** The worker that goes first in a widened hazard, because most ways begin with a single node. */
-export const LEAD = 'worker-0'
+const LEAD = 'worker-0'
 
 /** Returns the hazard with three nodes at a time. After the lead, its chosen workers go beside each other and beside empty ones. */
 export function widened(hazard: Hazard): Hazard {

@@ -230,14 +230,15 @@ describe('evicted pods', () => {
   })
 
   test.each([
-    ['workloads', pending, {}, ['SetCluster']],
-    ['http', pending, {}, ['SetCluster']],
-    ['nodesReady', pending, {}, []],
-    ['http', {}, {}, []],
-    ['http', {}, { overrides: { skipHealthChecks: ['check'] } }, ['SetCluster']],
-  ] as const)('and a failing %s check: case %#', (type, objects, operation, kinds) => {
+    ['workloads', pending, {}, false],
+    ['http', pending, {}, false],
+    ['nodesReady', pending, {}, true],
+    ['http', {}, {}, true],
+    ['http', {}, { overrides: { skipHealthChecks: ['check'] } }, false],
+  ] as const)('and a failing %s check: case %#', (type, objects, operation, pauses) => {
     const options = { batch: ['w1'], lock, operation, spec: { healthChecks: [{ name: 'check', type }] } }
-    expect(pass(held(objects, options as HeldOptions, drained)).kinds).toEqual(kinds)
+    const { batch } = pass(held(objects, options as HeldOptions, drained)).lock!
+    expect([batch?.paused ?? false, batch?.nodes[0]?.stopRequestedAt === undefined]).toEqual([pauses, pauses])
   })
 
   test('a batch that runs out of time in a pause names the check', () => {

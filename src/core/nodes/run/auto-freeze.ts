@@ -11,9 +11,9 @@ import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { NO_PROOF } from '../availability/proof/soak-record.ts'
 import { freezeName } from '../state/freeze.ts'
 import { setLock } from '../state/held-cluster.ts'
+import { after } from '../state/lifetimes.ts'
 import { type Problem, storedAs } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { holding, note, report, type Step } from '../state/step.ts'
@@ -63,13 +63,17 @@ export function planAutoFreeze(
 }
 
 function resume({ lock, observed, now }: RunFacts): Step {
-  const { freeze: _lifted, holdSince: _restarted, recoveryWaitSince: _restartedToo, batch, resumes = 0, ...rest } = lock
+  const { batch, resumes = 0, suspicion } = lock
+  const rest = after(lock, 'Wait', 'Failure')
   const next = omitUndefined<OperationLock>({
-    ...rest,
-    resumes: resumes + 1,
     // The suspect machines are replaced next, perhaps from a corrected image, so their successors need a new trial.
-    ...(lock.suspicion && { ...NO_PROOF, suspicion: undefined, changed: undefined, failingSince: undefined }),
-    batch: batch && { ...batch, startedAt: formatTimestamp(now) },
+    ...(suspicion ? after(rest, 'Proof', 'Targets') : rest),
+    resumes: resumes + 1,
+    batch: batch && {
+      ...batch,
+      startedAt: formatTimestamp(now),
+      nodes: batch.nodes.map(({ startedAt: _old, ...entry }) => entry),
+    },
   })
   const message = 'the freeze was deleted: resuming with fresh timeouts'
   return { ...report(NodeReason.Resumed, message), actions: [setLock(observed.cluster, next)] }

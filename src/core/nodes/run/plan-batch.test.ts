@@ -334,7 +334,7 @@ describe('something else fails while a batch is under way', () => {
     ['no stop', { node: ours, drain: drained }],
   ])('%s: the batch pauses by itself before it goes on', (_name, over) => {
     const { actions, notes } = plan(members(over), { batch: ['w1'] })
-    expect(actions).toEqual([])
+    expect(actions).toMatchObject([{ kind: 'SetCluster', status: { operation: { batch: { paused: true } } } }])
     expect(notes[0]).toMatchObject({
       reason: 'PreflightFailed',
       message: 'paused: 1 other node is not Ready: w9',

@@ -15,6 +15,7 @@ import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { once } from '../../../base/once.ts'
 import { plural } from '../../../base/plural.ts'
+import type { Note } from '../../plan.ts'
 import { preflight } from '../batches/preflight.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import type { ClusterNode } from '../model.ts'
@@ -146,16 +147,13 @@ function store(pass: Pass): Step | undefined {
 }
 
 function act(pass: Pass): Step {
-  const { facts, views, supply, pause } = pass
+  const { facts, views, supply } = pass
   const intent = store({ ...pass, views: views.map((view) => withStopIntent(facts, view)) })
   if (intent !== undefined) return intent
   return {
     ...shown(pass),
     actions: [...views.flatMap(({ action }) => action ?? []), ...supply.actions],
     notes: [
-      ...pause
-        .filter(({ reason }) => reason !== NodeReason.Provisioning)
-        .map(({ reason, message }) => note(reason, describeHold('Paused', message), 'Warning')),
       ...notesOf(pass),
       ...views.flatMap(returnedPodsNote),
       ...views.flatMap((view) => unconfirmedPodsNote(facts, view)),
@@ -165,8 +163,13 @@ function act(pass: Pass): Step {
   }
 }
 
-/** A finished node that stays in its batch would otherwise be announced in every reconcile. */
-const notesOf = ({ views, course }: Pass) => views.filter(({ done }) => !(done && course.supply)).flatMap(noteOf)
+const notesOf = ({ views, course, pause }: Pass): Note[] => [
+  ...pause
+    .filter(({ reason }) => reason !== NodeReason.Provisioning)
+    .map(({ reason, message }) => note(reason, describeHold('Paused', message), 'Warning')),
+  // A finished node that stays in its batch would otherwise be announced in every reconcile.
+  ...views.filter(({ done }) => !(done && course.supply)).flatMap(noteOf),
+]
 
 function shown({ views, pause, supply }: Pass): Step {
   const nodes = views.filter(({ gone }) => !gone).map(nodeOf)

@@ -8,6 +8,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { setLock } from '../state/held-cluster.ts'
+import { after } from '../state/lifetimes.ts'
 import { fail } from '../state/outcome.ts'
 import type { Problem, TimedProblem } from '../state/problem.ts'
 import { allOf } from '../state/problem.ts'
@@ -30,11 +31,14 @@ export function frozen(
   notes: NonNullable<Step['notes']>,
 ): Step {
   const step = holding('Frozen', { reason: NodeReason.Frozen, message: freezes.map(({ reason }) => reason).join('; ') })
-  const { holdSince, recoveryWaitSince, ...rest } = facts.lock
+  const { holdSince, recoveryWaitSince } = facts.lock
   return omitUndefined({
     ...step,
     // The start times of the current wait are cleared, so that the time of a freeze does not count towards a timeout.
-    actions: (holdSince ?? recoveryWaitSince) === undefined ? undefined : [setLock(facts.observed.cluster, rest)],
+    actions:
+      (holdSince ?? recoveryWaitSince) === undefined
+        ? undefined
+        : [setLock(facts.observed.cluster, after(facts.lock, 'Wait'))],
     phase: OperationPhase.Frozen,
     notes: [...notes, note(step.reason, step.message)],
   })

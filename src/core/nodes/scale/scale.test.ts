@@ -131,7 +131,7 @@ describe('scale-down', () => {
 
   test('a freeze keeps the removal from starting', () => {
     expect(pass(drained, drained, { spec: { policy: { freeze: { reason: 'sale' } } } })).toMatchObject({
-      actions: [],
+      ...stores({ batch: { paused: true } }),
       status: { phase: 'Frozen' },
     })
   })

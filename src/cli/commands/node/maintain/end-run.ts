@@ -15,7 +15,7 @@ import {
   withFinishedNodes,
 } from '../../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun, type NodeChanges, nodeChanges } from '../../../../core/maintain/node-changes.ts'
-import { staysCordoned } from '../../../../core/maintain/plan-release.ts'
+import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
 import { RUNS_KOBE } from '../../../../core/maintain/targets.ts'
 import { leaderClient } from '../../../../kube/election/leader-client.ts'

@@ -8,6 +8,7 @@ import type { OperationLock, Outcome } from '../../../../api/v1alpha1/managed-cl
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { areChecksSuspended, serviceChecks } from '../../state/checks.ts'
 import { isSilent } from '../../state/leases.ts'
+import { after } from '../../state/lifetimes.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS } from '../../state/step.ts'
 import { bounded } from '../../state/stored-lists.ts'
@@ -21,32 +22,13 @@ import { areTrialsReady, hasTrials, isWitness, untriedOfBatch, witnessesOf, work
 const NO_SOAK = { soakingPod: undefined, soakUntil: undefined, soakCovers: undefined }
 
 /**
- * The values that reset the soak and the proof in `status.operation`, for when the operation's change may differ from
- * the one that was tested.
- */
-export const NO_PROOF = {
-  ...NO_SOAK,
-  proven: undefined,
-  trialSince: undefined,
-  triedUntil: undefined,
-  isUnchecked: undefined,
-  serviceSoak: undefined,
-  serviceFailures: undefined,
-  serviceProven: undefined,
-}
-
-/**
  * Returns the lock with these nodes recorded as changed. The operation's first own change discards any proof that came
  * from the nodes of an earlier attempt.
  */
 export function withChanged(lock: OperationLock, nodes: readonly string[]): OperationLock {
   if (nodes.length === 0) return lock
   const changed = [...(lock.changed ?? []), ...nodes].slice(-MAX_RECORDED)
-  return omitUndefined<OperationLock>({
-    ...lock,
-    changed,
-    ...(lock.changed === undefined && NO_PROOF),
-  })
+  return { ...(lock.changed === undefined ? after(lock, 'Proof') : lock), changed }
 }
 
 /**
@@ -63,7 +45,7 @@ export function unprovenNodesAfter(facts: RunFacts, { phase }: Outcome): string[
 /** Returns the lock with the progress of the soak, and with the time since which moved pods have been failing on changed nodes. */
 export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
   if (!checksTargets(facts) || lock.suspicion !== undefined) return lock
-  if (lock.isUnchecked && !areChecksSuspended(facts)) return omitUndefined<OperationLock>({ ...lock, ...NO_PROOF })
+  if (lock.isUnchecked && !areChecksSuspended(facts)) return after(lock, 'Proof')
   const next = withSoak(facts, lock)
   const { unready, failing } = unreadyOnTargets(facts)
   // `failingSince` is kept while pods are unready or soaking, because a pod in a crash loop is Ready now and then,

@@ -16,6 +16,7 @@ import { isDead } from '../../limits/repair.ts'
 import { neededLabelsWith } from '../../limits/successor-labels.ts'
 import type { ClusterNode } from '../../model.ts'
 import { setLock } from '../../state/held-cluster.ts'
+import { after } from '../../state/lifetimes.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS, type Step } from '../../state/step.ts'
 import { truncate } from '../../state/step-view.ts'
@@ -214,15 +215,7 @@ function movedClaims(facts: RunFacts, { surge, movedClaims: stored = [] }: Batch
  * small in a large cluster.
  */
 export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): OperationLock {
-  const {
-    holdSince: _over,
-    recoveryWaitSince: _recovered,
-    trialSince: _givenUp,
-    evicted,
-    workloads,
-    repairs,
-    ...lock
-  } = facts.lock
+  const { trialSince: _givenUp, evicted, workloads, repairs, ...lock } = after(facts.lock, 'Wait')
   return omitUndefined<OperationLock>({
     ...lock,
     evicted: evicted?.slice(-MAX_RECORDED),

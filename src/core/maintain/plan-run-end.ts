@@ -63,7 +63,7 @@ function staysRetired(node: Node, { record, givesBack }: RunEnd): boolean {
 
 /**
  * Returns the patch that annotates a node as retired, or returns it to service, at the end of `kobe node retire`. It is
- * sent together with the writes of `planRelease`.
+ * sent together with the writes of `planRunEnd`.
  */
 export function planRetiredMark(node: Node, end: RunEnd): RetirementChange | undefined {
   const { record, isFinal, givesBack } = end
@@ -110,7 +110,7 @@ function guardsToRemove({ node, facts }: ObservedNode, end: RunEnd): readonly Gu
   ]
 }
 
-export function planRelease(observed: ObservedNode, end: RunEnd): NodeWrite[] {
+export function planRunEnd(observed: ObservedNode, end: RunEnd): NodeWrite[] {
   const { node, facts, isAlone } = observed
   const { record, isFinal } = end
   return [

@@ -1,0 +1,48 @@
+/** Says how long each field of `status.operation` lasts. A new field does not compile until it has a row. */
+
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
+
+/**
+ * - `Wait` ends with the wait that the field times: when a batch begins, at a freeze, and at any resume.
+ * - `Failure` ends at any resume.
+ * - `Proof` ends when the change may differ from the one that was tested.
+ * - `Targets` ends with the proof, once the nodes that were in doubt are to be changed again.
+ * - `Attempt` ends when a command-line run is resumed, which gives every node a new chance.
+ * - `Operation` ends with the operation, and so survives when a command-line run is killed.
+ * - `Run` also survives when a command-line run fails or is cancelled.
+ */
+type Lifetime = 'Wait' | 'Failure' | 'Proof' | 'Targets' | 'Attempt' | 'Operation' | 'Run'
+
+const LIFETIMES = {
+  ...lasting('Wait', 'holdSince', 'recoveryWaitSince'),
+  ...lasting('Failure', 'outcome', 'freeze'),
+  ...lasting('Proof', 'proven', 'soakingPod', 'soakUntil', 'soakCovers', 'trialSince', 'triedUntil', 'isUnchecked'),
+  ...lasting('Proof', 'serviceSoak', 'serviceFailures', 'serviceProven'),
+  ...lasting('Targets', 'changed', 'failingSince', 'suspicion'),
+  ...lasting('Attempt', 'skipped', 'retriedSkipped'),
+  ...lasting('Operation', 'name', 'uid', 'type', 'startedAt', 'from', 'entered', 'wanted', 'scale', 'batch'),
+  ...lasting('Operation', 'resumes', 'lastBatchAt', 'batches', 'repairs', 'done', 'restarted', 'gone', 'afterNode'),
+  ...lasting('Operation', 'watched', 'recoveriesAt', 'noNodeCame', 'openBudgets', 'neededLabels', 'preempted'),
+  ...lasting('Operation', 'gaps', 'interrupted', 'hostFolders', 'forcedPods', 'unstoppedDaemons', 'lostCordons'),
+  ...lasting('Run', 'daemons', 'workloads', 'evicted'),
+} satisfies Record<keyof OperationLock, Lifetime>
+
+function lasting<L extends Lifetime, Field extends keyof OperationLock>(lifetime: L, ...fields: Field[]) {
+  return Object.fromEntries(fields.map((field) => [field, lifetime])) as Record<Field, L>
+}
+
+type FieldsOf<L> = {
+  [Field in keyof OperationLock]-?: (typeof LIFETIMES)[Field] extends L ? Field : never
+}[keyof OperationLock]
+
+const select = (lock: object, keeps: (lifetime: Lifetime) => boolean): object =>
+  Object.fromEntries(Object.entries(lock).filter(([field]) => keeps(LIFETIMES[field as keyof OperationLock])))
+
+/** Returns the lock without the fields whose lifetime is over. */
+export const after = (lock: OperationLock, ...over: Exclude<Lifetime, 'Operation' | 'Run'>[]): OperationLock =>
+  select(lock, (lifetime) => !over.some((one) => one === lifetime)) as OperationLock
+
+export type RunMemory = Pick<OperationLock, FieldsOf<'Run'>>
+
+/** Returns the fields that a command-line run keeps once its operation has ended. */
+export const runMemoryOf = (lock: RunMemory): RunMemory => select(lock, (lifetime) => lifetime === 'Run')
