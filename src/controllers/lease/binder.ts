@@ -19,7 +19,7 @@ import { accepts, type Candidate, chosenBy, isFree, isReservedFor, toCandidate }
 import { isClientSilent } from '../../core/lease/idle.ts'
 import { isActive, isPending } from '../../core/lease/lease-state.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
-import { isQueued } from '../../core/lease/queue.ts'
+import { isQueued, lastServedIn } from '../../core/lease/queue.ts'
 import { failedProbeUntil, type QueueView, viewQueue } from '../../core/lease/queue-view.ts'
 import { BY_INSTANCE, BY_LEASE, BY_POOL, type ControllerDeps } from '../deps.ts'
 import { FreeMembers } from './free-members.ts'
@@ -138,6 +138,13 @@ export class Binder {
     if (unserved.length > 0 && crdGuard.problem() === undefined) this.#assignments.set(name, assignment)
     else this.#assignments.delete(name)
     return assignment
+  }
+
+  /** Takes over the turns of teams and requesters from the stored leases, which another process may have served. */
+  resumeTurns(): void {
+    this.lastServed.clear()
+    for (const [party, at] of lastServedIn(this.#deps.caches.leases.list())) this.lastServed.set(party, at)
+    this.#assignments.clear()
   }
 
   /** Drops a pool's cached assignment, so that it is computed again when it is next needed. */

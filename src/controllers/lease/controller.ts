@@ -58,6 +58,7 @@ export function createLeaseController(deps: ControllerDeps): Controller {
       // The idle timers of all leases restart, because the API server may have been unreachable while there was no leader.
       deps.activity.interrupted()
       deps.activity.resumed()
+      parts.binder.resumeTurns()
       return [...createQueueSources(deps, parts, controller), ...sources(parts, controller)]
     },
   })

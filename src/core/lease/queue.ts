@@ -4,8 +4,11 @@
  * Remaining ties go to the older lease. At equal priority, a team that asks for 500 members therefore delays another by
  * at most one member per round, however many identities it has.
  */
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { ownerOf, teamOf } from '../access/owner.ts'
 import { phaseOf } from './lease-state.ts'
 
@@ -17,6 +20,45 @@ export const isQueued = (lease: ClusterLease): boolean =>
 
 /** When each requester (`ownerOf`) and each team (`teamOf`) was last given a member, in epoch milliseconds. */
 export type LastServed = Pick<ReadonlyMap<string, number>, 'get'>
+
+/**
+ * Derives from the stored leases when each requester and team was last served, so that the turns go on after a restart.
+ * A released lease is soon deleted, and its `boundAt` with it. The recorded positions fill that gap: a party that waits
+ * behind another one was served after it.
+ */
+export function lastServedIn(leases: readonly ClusterLease[]): Map<string, number> {
+  const served = new Map<string, number>()
+  const servedAt = (party: string): number => served.get(party) ?? 0
+  for (const lease of leases) {
+    const at = parseTimestamp(lease.status?.boundAt)
+    if (at === undefined) continue
+    for (const party of [ownerOf(lease), teamOf(lease)]) served.set(party, Math.max(at, servedAt(party)))
+  }
+  const keepOrder = (line: readonly ClusterLease[], partyOf: (lease: ClusterLease) => string): void => {
+    const inOrder = line.toSorted(
+      (left, right) => positionOf(left) - positionOf(right) || servedAt(partyOf(left)) - servedAt(partyOf(right)),
+    )
+    let ahead: string | undefined
+    for (const party of new Set(inOrder.map(partyOf))) {
+      if (ahead !== undefined) served.set(party, Math.max(servedAt(party), servedAt(ahead) + 1))
+      ahead = party
+    }
+  }
+  const lines = Map.groupBy(leases.filter(isPlacedByTurn), ({ spec }) => `${spec.priority}\n${spec.poolRef}`)
+  for (const line of lines.values()) {
+    keepOrder(line, teamOf)
+    for (const team of Map.groupBy(line, teamOf).values()) keepOrder(team, ownerOf)
+  }
+  return served
+}
+
+const positionOf = ({ status }: ClusterLease): number => status?.queuePosition ?? 0
+
+/** Reports whether a lease's recorded position shows its turn. A lease that holds up nobody is at the back, whatever its turn. */
+function isPlacedByTurn(lease: ClusterLease): boolean {
+  const reason = findCondition(lease.status?.conditions, ConditionType.Bound)?.reason
+  return isQueued(lease) && positionOf(lease) > 0 && reason !== Reason.TeamLimit && reason !== Reason.ClientSilent
+}
 
 interface Waiting {
   readonly lease: ClusterLease

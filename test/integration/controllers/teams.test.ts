@@ -164,3 +164,30 @@ test('leases that end while no operator runs are counted once, and only until th
     { lease: expired, team: 'cart', heldSeconds: 120 },
   ])
 })
+
+test.each([
+  ['that holds clusters', 'search', ['search', 'search']],
+  ['whose last lease is gone', 'platform', ['search', 'search', 'platform']],
+])('after a restart, a team %s still waits for its turn', async (_, servedLast, served) => {
+  await using world = await createOperatorWorld(host, { stepped: true })
+  await world.makePool('a', { size: 3, maxClusters: 3 })
+  for (const team of served) {
+    const name = await ask(world, team)
+    await world.untilBound(name)
+    world.clock.skip(2 * SECOND)
+    if (team === 'search') continue
+    await world.release(name)
+    await world.until('it is gone', () => world.lease(name) === undefined)
+  }
+  const holder = await ask(world, 'holder')
+  await world.untilBound(holder)
+  const older = await ask(world, servedLast)
+  const next = await ask(world, servedLast === 'search' ? 'platform' : 'search')
+  const positions = () => [next, older].map((name) => world.lease(name)?.status?.queuePosition).join()
+  await world.until('the other team is first', () => positions() === '1,2')
+  await world.operator().crash()
+  await world.start()
+  await world.release(holder)
+  const isBound = (name: string) => reasonOf(world, name) === 'Bound'
+  expect(await world.until('one is bound', () => [older, next].find(isBound))).toBe(next)
+})
