@@ -12,6 +12,7 @@ spec:
   maxTtl: 4h
   upgradePolicy:
     fallback: LastWorking
+    minReadyDuringUpgrade: 1
   backend:
     type: embedded
   cluster:

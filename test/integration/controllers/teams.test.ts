@@ -1,10 +1,12 @@
 /** Teams, priorities and silent clients in the queue of the real controllers. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { parse } from 'yaml'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { ownerReference } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLeaseInput } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
+import { readFromRoot } from '../../support/harness/manual.ts'
 import {
   CLUSTER_LEASES,
   createOperatorWorld,
@@ -190,4 +192,15 @@ test.each([
   await world.release(holder)
   const isBound = (name: string) => reasonOf(world, name) === 'Bound'
   expect(await world.until('one is bound', () => [older, next].find(isBound))).toBe(next)
+})
+
+test.each([0, 4])('the pool of the guide replaces its free members while %i are leased', async (leased) => {
+  await using world = await createOperatorWorld(host)
+  const { backend: _, cluster: __, ...spec } = parse(readFromRoot('examples/pool-shared.yaml')).spec
+  await world.makePool('a', spec)
+  const outdated = new Set((await world.untilWarm('a', 6)).map(({ metadata }) => metadata.uid))
+  for (let count = 0; count < leased; count += 1) await world.untilBound(await ask(world, 'shop'))
+  await world.patchPool('a', { cluster: { version: 'v1.36.0' } })
+  const replaced = () => world.inPhase('a', 'Ready').filter(({ metadata }) => !outdated.has(metadata.uid))
+  await world.until('every free member is new', () => replaced().length === 6 - leased)
 })
