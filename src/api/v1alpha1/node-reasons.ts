@@ -159,7 +159,7 @@ export const NodeReason = {
   // Nodes and checks that are skipped
   /** The cluster has too few nodes of this node's type to take one down. */
   CannotLoseNode: 'CannotLoseNode',
-  /** The node's machine holds the only copy of a volume, whose data would be lost if the machine were removed. */
+  /** The node's machine holds the only copy of a volume, whose data would be lost if the machine were removed or its pod were moved. */
   LocalData: 'LocalData',
   /** The node's machine has the new settings, but the node has not booted since. */
   NotRestarted: 'NotRestarted',

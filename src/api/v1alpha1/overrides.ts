@@ -30,7 +30,7 @@ export const OverridesSchema = object(
     ),
     discardVolumes: optional(
       list(
-        'The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.',
+        'The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.',
         name('The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.', {
           maxLength: 317,
         }),

@@ -15,6 +15,12 @@ export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--allow-no-room', description: 'evict pods even if they fit on no node' },
   { flags: '--allow-pending-pods', description: 'continue while evicted pods or DaemonSets are not Ready again' },
   { flags: '--skip-check <name>', description: 'do not wait for this health check; may be repeated', repeatable: true },
+  {
+    flags: '--discard-volume <name>',
+    description:
+      'accept losing the data of this PersistentVolume, or the hostPath folders of the StatefulSet NAMESPACE/NAME; may be repeated',
+    repeatable: true,
+  },
 ]
 
 export const ALLOW_TAINT_OPTION: OptionDefinition = {
@@ -29,12 +35,6 @@ export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   {
     flags: '--ignore-locks',
     description: 'restart a node even while it is installing packages or a program blocks its shutdown',
-  },
-  {
-    flags: '--discard-volume <name>',
-    description:
-      'accept losing the data of this PersistentVolume, or the hostPath folders of the StatefulSet NAMESPACE/NAME, with its machine; may be repeated',
-    repeatable: true,
   },
 ]
 

@@ -5477,7 +5477,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
          *
          * @minItems 1
          * @maxItems 512
@@ -6546,7 +6546,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
          *
          * @minItems 1
          * @maxItems 512
@@ -7218,7 +7218,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
          *
          * @minItems 1
          * @maxItems 512
@@ -7323,7 +7323,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
          *
          * @minItems 1
          * @maxItems 512
@@ -8967,7 +8967,7 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+           * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
            *
            * @minItems 1
            * @maxItems 512
@@ -9142,7 +9142,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
          *
          * @minItems 1
          * @maxItems 512
@@ -9821,7 +9821,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
          *
          * @minItems 1
          * @maxItems 512
@@ -10475,7 +10475,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
          *
          * @minItems 1
          * @maxItems 512
@@ -11127,7 +11127,7 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+           * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
            *
            * @minItems 1
            * @maxItems 512
@@ -11807,7 +11807,7 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+           * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
            *
            * @minItems 1
            * @maxItems 512
@@ -12597,7 +12597,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+         * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
          *
          * @minItems 1
          * @maxItems 512
@@ -14413,7 +14413,7 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+           * The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
            *
            * @minItems 1
            * @maxItems 512

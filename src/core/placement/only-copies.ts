@@ -13,13 +13,15 @@ import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import { controllerOf } from '../../api/resource.ts'
 import { memoize } from '../../base/memoize.ts'
 import { someOf } from '../../base/some-of.ts'
-import { claimsOf, ephemeralClaimsOf, podName } from '../drain/pod.ts'
+import { occupiesNode } from '../drain/filters.ts'
+import { claimsOf, ephemeralClaimsOf, podFilter, podName } from '../drain/pod.ts'
 import { identifies } from './future-nodes.ts'
 import { hostFoldersOf } from './host-folders.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { HOSTNAME_LABEL, NAME_FIELD, termMatches } from './node-affinity.ts'
 import { append } from './pod-index.ts'
 import { boundClaimOf } from './snapshot.ts'
+import { isPinnedToItsNode } from './successor-fits.ts'
 
 /** The annotation with which the scheduler records, on a PersistentVolumeClaim, the node that its volume is provisioned for. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node'
@@ -56,6 +58,18 @@ export function onlyCopiesOn(
     .filter(({ nodes, replicated }) => !replicated || nodes.every((one) => one === node || alsoLeaving.includes(one)))
     .map(({ volume, title, nodes }) => ({ volume, title, node, ...(nodes.length === 0 && { isUnlocated: true }) }))
 }
+
+const membersWithFolders = podFilter((pod) => foldersOfMember(pod).length > 0)
+
+/**
+ * Returns the folders that a drain of this node would separate from their StatefulSet's pod, even if the node returns.
+ * A pod that can run on no other node waits for this one, and so finds its folder again.
+ */
+export const foldersLostByDrain = (facts: SchedulingFacts, node: string): OnlyCopy[] =>
+  membersWithFolders(facts.pods)
+    .filter((pod) => pod.spec?.nodeName === node && occupiesNode(pod) && !isPinnedToItsNode(facts, pod))
+    .flatMap(foldersOfMember)
+    .map(({ volume, title }) => ({ volume, title, node }))
 
 export function describeOnlyCopies(copies: readonly OnlyCopy[]): string {
   const subjectOf = ({ node, isUnlocated }: OnlyCopy): string => `${node} ${isUnlocated ? 'may hold' : 'holds'}`

@@ -149,7 +149,7 @@ spec:
                         maxLength: 317
                         type: string
                     discardVolumes:
-                      description: The data that you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
+                      description: The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.
                       x-kubernetes-list-type: atomic
                       minItems: 1
                       maxItems: 512

@@ -1,6 +1,6 @@
 /**
  * Prevents the termination of a machine that has the only copy of a volume, unless the user has chosen to discard that
- * volume. Destroy operations are exempt.
+ * volume. A node that returns is kept only from a drain that would move a pod away from its data. Destroy is exempt.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -8,7 +8,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { claimsOf, ownerName, podName } from '../../drain/pod.ts'
 import { hostFoldersOf } from '../../placement/host-folders.ts'
-import { describeOnlyCopies, type OnlyCopy, onlyCopiesOn } from '../../placement/only-copies.ts'
+import { describeOnlyCopies, foldersLostByDrain, type OnlyCopy, onlyCopiesOn } from '../../placement/only-copies.ts'
 import { boundClaimOf } from '../../placement/snapshot.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
@@ -27,22 +27,25 @@ const terminates = (observed: NodesObserved): boolean => profileOf(observed).fat
 const canLoseData = ({ machine, node }: ClusterNode): boolean =>
   machine === undefined ? node?.ready === true : machine.state !== 'Terminating'
 
-/** Returns the volumes that would be lost if these machines were terminated together, except those that the user has chosen to discard. */
+/** Returns the volumes that would be lost if these nodes went together, except those that the user has chosen to discard. */
 export function copiesAtRisk(observed: NodesObserved, going: readonly ClusterNode[]): OnlyCopy[] {
   const { scheduling } = observed
-  if (scheduling === undefined || !terminates(observed)) return []
+  if (scheduling === undefined) return []
   const { discardVolumes = [] } = overridesOf(observed)
   const names = going.map(({ name }) => name)
   return going
     .filter(canLoseData)
-    .flatMap(({ name }) => onlyCopiesOn(scheduling, name, names) ?? [])
+    .flatMap(({ name }) =>
+      terminates(observed) ? (onlyCopiesOn(scheduling, name, names) ?? []) : foldersLostByDrain(scheduling, name),
+    )
     .filter(({ volume }) => !discardVolumes.includes(volume))
 }
 
 export function dataAtRisk(observed: NodesObserved, going: readonly ClusterNode[]): Problem | undefined {
   const copies = copiesAtRisk(observed, going)
   if (copies[0] === undefined) return undefined
-  const advice = `move the data, or give it up with --discard-volume ${copies[0].volume}`
+  const pin = 'the pod would start on another node with an empty folder, so pin the pod to the node that has the data'
+  const advice = `${terminates(observed) ? 'move the data' : pin}, or give it up with --discard-volume ${copies[0].volume}`
   return { reason: NodeReason.LocalData, message: `${describeOnlyCopies(copies)}: ${advice}` }
 }
 
@@ -52,9 +55,8 @@ export function dataAtRisk(observed: NodesObserved, going: readonly ClusterNode[
  */
 export function dataProblem(observed: NodesObserved, going: readonly ClusterNode[]): Problem | undefined {
   const { scheduling } = observed
-  if (scheduling === undefined || scheduling.volumes !== undefined) return dataAtRisk(observed, going)
-  if (!terminates(observed) || !going.some((member) => member.node !== undefined && canLoseData(member)))
-    return undefined
+  if (scheduling === undefined || scheduling.volumes || !terminates(observed)) return dataAtRisk(observed, going)
+  if (!going.some((member) => member.node !== undefined && canLoseData(member))) return undefined
   const why = scheduling.unreadable.find(({ resource }) => resource === 'persistentvolumes')?.message
   const message = `no machine is terminated while the PersistentVolumes cannot be listed${why ? `: ${why}` : ''}`
   return { reason: NodeReason.NoData, message }
@@ -89,7 +91,7 @@ export function protectData({ observed, byName, now }: RunFacts, step: Step): St
   const problemOf = (action: NodeAction): Problem | undefined => {
     const member =
       action.kind === 'TerminateMachine' || action.kind === 'RebootMachine' ? byName.get(action.node) : undefined
-    return member && dataProblem(observed, [member])
+    return member && terminates(observed) ? dataProblem(observed, [member]) : undefined
   }
   const { actions = [], notes = [], wakeAt = [] } = step
   const [problem] = actions.flatMap((action) => problemOf(action) ?? [])

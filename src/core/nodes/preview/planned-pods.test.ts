@@ -18,23 +18,29 @@ import type { SchedulingFacts } from '../../placement/model.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import type { ClusterNode } from '../model.ts'
 import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
+import { checkCluster } from './cluster-check.ts'
 import { dryRun } from './dry-run.ts'
 import { limitNotes, predictBatches } from './predict-batches.ts'
 import { planRollout } from './rollout-plan.ts'
 
 const WORKERS = ['w1', 'w2', 'w3']
 
-function plan(
+function observe(
   facts: Partial<SchedulingFacts>,
-  request: RolloutRequest = {},
   workers: readonly ClusterNode[] = WORKERS.map((name) => aMember(name)),
-): RolloutPlan {
+) {
   const members = [...['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate)), ...workers]
   const scheduling = schedulingFacts({ nodes: workers.map(({ name }) => placementNode(name)), ...facts })
   const capabilities = { ...CAN_RESTART, replace: true, scale: true }
   const rest = { cluster: aManagedCluster(), operations: [], capabilities, freezes: [], problems: new Map() }
-  return atOnce(planRollout({ ...observedNodes(members), ...rest, scheduling }, request, T0))
+  return { ...observedNodes(members), ...rest, scheduling }
 }
+
+const plan = (
+  facts: Partial<SchedulingFacts>,
+  request: RolloutRequest = {},
+  workers?: readonly ClusterNode[],
+): RolloutPlan => atOnce(planRollout(observe(facts, workers), request, T0))
 
 const movesOf = ({ batches }: RolloutPlan): string[] =>
   batches.flatMap(({ nodes }) =>
@@ -88,6 +94,33 @@ test('a released volume that was retained keeps its machine from being terminate
   ])
   expect(plan({ volumes }, { strategy: 'Replace', overrides: { discardVolumes: ['kept'] } }).leftOut).toEqual([])
   expect(plan({ volumes }).leftOut).toEqual([])
+})
+
+test("a restart does not move a StatefulSet's pod away from its hostPath folder", () => {
+  const withFolder = (more: Parameters<typeof placementPod>[2] = {}) => ({
+    pods: [
+      placementPod('db-0', 'w2', {
+        owner: 'db',
+        ownerKind: 'StatefulSet',
+        volumes: [{ name: 'data', hostPath: { path: '/srv/pg' } }],
+        containers: [{ volumeMounts: [{ name: 'data' }] }],
+        ...more,
+      }),
+    ],
+  })
+  const message = expect.stringMatching(
+    /\/srv\/pg of pod default\/db-0: .* empty folder.* --discard-volume default\/db$/,
+  )
+  const kept = [{ node: 'w2', reason: 'LocalData', message }]
+  expect(plan(withFolder()).leftOut).toMatchObject(kept)
+  expect(plan({ ...withFolder(), volumes: undefined }).leftOut).toMatchObject(kept)
+  expect(checkCluster(observe(withFolder()), T0).blocked).toMatchObject(kept)
+
+  expect(plan(withFolder(), { overrides: { discardVolumes: ['default/db'] } }).leftOut).toEqual([])
+  expect(plan(withFolder({ ownerKind: 'ReplicaSet' })).leftOut).toEqual([])
+  const pinned = withFolder({ nodeSelector: { 'kubernetes.io/hostname': 'w2' } })
+  expect(plan(pinned).leftOut).toEqual([])
+  expect(plan(pinned, { strategy: 'Replace' }).leftOut).toMatchObject([{ node: 'w2' }])
 })
 
 test('what cannot be judged is named', () => {

@@ -62,7 +62,7 @@ export const drillCommand = defineCommand({
       default: '5m',
     },
     ...MAINTAIN_OPTIONS.filter(({ flags }) =>
-      /^--(drain-timeout|force|allow-no-room|allow-pending-pods)\b/.test(flags),
+      /^--(drain-timeout|force|allow-no-room|allow-pending-pods|discard-volume)\b/.test(flags),
     ),
     ...KUBECONFIG_OPTIONS,
   ],

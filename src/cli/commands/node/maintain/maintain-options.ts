@@ -17,7 +17,6 @@ export const REFUSED_OPTIONS: Readonly<Record<string, string>> = {
     "only Kobe's pods can see a node's marker file; --only-if, --if-condition and --if-annotation work without them",
   '--ignore-locks': "only Kobe's pods can see package locks, so none are checked",
   '--skip-check': 'a run has only the checks that you give it; to resume without them, add --without-checks',
-  '--discard-volume': 'no machine is terminated',
 }
 
 function adapted(option: OptionDefinition): OptionDefinition {
