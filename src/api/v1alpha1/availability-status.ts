@@ -193,8 +193,8 @@ export const AVAILABILITY_FIELDS = {
   ),
   hostFolders: optional(
     list(
-      'The `hostPath` folders that moved pods could write to, on machines that the operation ends.',
-      name('The folder, its workload and its node.', { maxLength: 512 }),
+      'The `hostPath` folders that moved pods could write to, and the unclaimed volumes, on machines that the operation ends.',
+      name('The folder with its workload, or the volume, and the node.', { maxLength: 512 }),
       LIMIT,
     ),
   ),

@@ -9,7 +9,7 @@ import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { controllerOf, type KubeObject } from '../../api/resource.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { SELECTED_NODE } from '../../core/placement/only-copies.ts'
+import { BOUND_BY_CONTROLLER, PROVISIONED_BY, SELECTED_NODE } from '../../core/placement/only-copies.ts'
 import { ZONE_LABELS } from '../../core/placement/volume-filters.ts'
 import { each, type Fields, select } from './select-fields.ts'
 
@@ -42,7 +42,11 @@ const IDENTITY = { name: true, namespace: true, uid: true, resourceVersion: true
 
 export const trimNode = trimmer<Node>(NODE_FIELDS)
 export const trimVolume = trimmer<PersistentVolume>({
-  metadata: { ...IDENTITY, labels: each(Object.keys(ZONE_LABELS)) },
+  metadata: {
+    ...IDENTITY,
+    labels: each(Object.keys(ZONE_LABELS)),
+    annotations: each([BOUND_BY_CONTROLLER, PROVISIONED_BY]),
+  },
   spec: {
     claimRef: each(['name', 'namespace', 'uid']),
     accessModes: true,

@@ -26,6 +26,10 @@ import { isPinnedToItsNode } from './successor-fits.ts'
 /** The annotation with which the scheduler records, on a PersistentVolumeClaim, the node that its volume is provisioned for. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node'
 
+/** The annotations that remain on a PersistentVolume after its `claimRef` is removed, and can show that it had a claim. */
+export const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller'
+export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by'
+
 export interface OnlyCopy {
   /** The name by which the user can give up the data: that of the PersistentVolume, or the `namespace/name` of the StatefulSet. */
   readonly volume: string
@@ -41,6 +45,8 @@ interface Located extends Omit<OnlyCopy, 'node'> {
   readonly nodes: readonly string[]
   /** Whether each of the nodes has a copy of the data. If not, any one of them may have the only copy. */
   readonly replicated: boolean
+  /** Set for a retained volume without a claim. A `Spare` one shows no sign of an earlier claim, and so may be empty. */
+  readonly unclaimed?: 'Used' | 'Spare'
 }
 
 /**
@@ -53,11 +59,17 @@ export function onlyCopiesOn(
   alsoLeaving: readonly string[] = [],
 ): OnlyCopy[] | undefined {
   if (facts.volumes === undefined) return undefined
-  const locations = locationsOf(facts)
-  return [...(locations.get(node) ?? []), ...(locations.get(undefined) ?? [])]
+  return locatedOn(facts, node)
+    .filter(({ unclaimed }) => unclaimed !== 'Spare')
     .filter(({ nodes, replicated }) => !replicated || nodes.every((one) => one === node || alsoLeaving.includes(one)))
     .map(({ volume, title, nodes }) => ({ volume, title, node, ...(nodes.length === 0 && { isUnlocated: true }) }))
 }
+
+/** Describes the retained volumes without a claim whose data, if they have any, would end with this node's machine. */
+export const unclaimedVolumesOn = (facts: SchedulingFacts, node: string): string[] =>
+  locatedOn(facts, node)
+    .filter(({ unclaimed, replicated, nodes }) => unclaimed !== undefined && (!replicated || nodes.length === 1))
+    .map(({ title, nodes }) => `${title} on ${nodes.length === 1 ? node : 'an unknown node'}`)
 
 const membersWithFolders = podFilter((pod) => foldersOfMember(pod).length > 0)
 
@@ -83,6 +95,11 @@ type Locations = ReadonlyMap<string | undefined, readonly Located[]>
 
 const locationsOf = memoize(locateAll)
 
+function locatedOn(facts: SchedulingFacts, node: string): Located[] {
+  const locations = locationsOf(facts)
+  return [...(locations.get(node) ?? []), ...(locations.get(undefined) ?? [])]
+}
+
 function locateAll(facts: SchedulingFacts): Locations {
   const byNode = new Map<string | undefined, Located[]>()
   for (const located of [...locateVolumes(facts), ...facts.pods.flatMap(foldersOfMember)])
@@ -106,13 +123,18 @@ function locateVolumes(facts: SchedulingFacts): Located[] {
   return candidates.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1)).flatMap((one) => locate(one) ?? [])
 }
 
-/** Returns a volume whose claim is deleted, if its owner has asked to keep the data beyond that. */
+/** Returns a volume without a claim, if its owner has asked to keep the data beyond a claim's deletion. */
 function locateRetained(volume: PersistentVolume, nodesOf: NodeFinder): Located | undefined {
   const { metadata, spec, status } = volume
-  const isRetained = status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain'
-  const place = isRetained ? placeOf(volume, nodesOf, []) : undefined
-  const title = `volume ${metadata.name} (Released, with the reclaim policy Retain)`
-  return place && { ...place, volume: metadata.name, title }
+  const place = spec?.persistentVolumeReclaimPolicy === 'Retain' ? placeOf(volume, nodesOf, []) : undefined
+  const title = `volume ${metadata.name} (${status?.phase ?? 'Pending'}, with the reclaim policy Retain)`
+  return place && { ...place, volume: metadata.name, title, unclaimed: hadClaim(volume) ? 'Used' : 'Spare' }
+}
+
+function hadClaim({ metadata: { annotations = {} }, status }: PersistentVolume): boolean {
+  // The static provisioner for local volumes annotates every disk that it finds, before any claim exists.
+  const isMadeForClaim = annotations[PROVISIONED_BY]?.startsWith('local-volume-provisioner') === false
+  return status?.phase === 'Released' || BOUND_BY_CONTROLLER in annotations || isMadeForClaim
 }
 
 function createLocator(facts: SchedulingFacts): (volume: PersistentVolume) => Located | undefined {

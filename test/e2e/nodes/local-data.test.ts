@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
+import { PERSISTENT_VOLUMES } from '../../../src/api/builtin/storage.ts'
 import {
   bindLocalVolume,
   holdDrain,
@@ -11,6 +12,7 @@ import {
   untilOperationSays,
   wasCordoned,
 } from '../../support/fixtures/demo-workloads.ts'
+import { requiring } from '../../support/fixtures/placement.ts'
 import { DEMO, type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { until } from '../../support/run.ts'
 
@@ -68,5 +70,25 @@ describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
     const events = async () => (await demo.client.list(EVENTS, { namespace: DEMO.namespace })).items
     await expect.poll(async () => (await events()).find(({ reason }) => reason === 'Overridden')?.message).toBe(warning)
     expect(demo.kobe.log()).toMatch(/"audit":"cluster.change".*"overrides":\{"discardVolumes":\["ledger"\]\}/)
+  })
+
+  test('a retained volume without a claim keeps its machine if it was bound before, and is otherwise named', async () => {
+    const create = (name: string, node: string, annotations: Record<string, string>) => {
+      const spec = {
+        capacity: { storage: '1Gi' },
+        accessModes: ['ReadWriteOnce'],
+        persistentVolumeReclaimPolicy: 'Retain',
+        local: { path: '/data' },
+        nodeAffinity: { required: requiring('kubernetes.io/hostname', node) },
+      }
+      return demo.client.create(PERSISTENT_VOLUMES, { metadata: { name, annotations }, spec })
+    }
+    await create('spare', 'worker-4', {})
+    await create('used', 'worker-5', { 'pv.kubernetes.io/bound-by-controller': 'yes' })
+    const rotate = 'node rotate demo --node worker-4 --node worker-5'
+    await expect.poll(async () => (await demo.cli(`${rotate} --dry-run`)).output).toContain('only copy of volume used')
+    const { code, output } = await demo.cli(rotate)
+    expect([code, output]).toEqual([9, expect.stringMatching(/Data left behind .*: volume spare .* on worker-4/)])
+    expect(nodeNames(demo)).toContain('worker-5')
   })
 })

@@ -2503,12 +2503,12 @@ spec:
                           - uid
                           - name
                     hostFolders:
-                      description: The `hostPath` folders that moved pods could write to, on machines that the operation ends.
+                      description: The `hostPath` folders that moved pods could write to, and the unclaimed volumes, on machines that the operation ends.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
                       items:
-                        description: The folder, its workload and its node.
+                        description: The folder with its workload, or the volume, and the node.
                         minLength: 1
                         maxLength: 512
                         type: string

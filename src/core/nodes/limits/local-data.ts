@@ -8,7 +8,13 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { claimsOf, ownerName, podName } from '../../drain/pod.ts'
 import { hostFoldersOf } from '../../placement/host-folders.ts'
-import { describeOnlyCopies, foldersLostByDrain, type OnlyCopy, onlyCopiesOn } from '../../placement/only-copies.ts'
+import {
+  describeOnlyCopies,
+  foldersLostByDrain,
+  type OnlyCopy,
+  onlyCopiesOn,
+  unclaimedVolumesOn,
+} from '../../placement/only-copies.ts'
 import { boundClaimOf } from '../../placement/snapshot.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
@@ -63,13 +69,23 @@ export function dataProblem(observed: NodesObserved, going: readonly ClusterNode
 }
 
 /**
- * Describes the `hostPath` folders that these pods can write to and leave behind, if their machines end. They hold no
- * machine unless they are a StatefulSet's, because many are only caches.
+ * Describes the writable `hostPath` folders of these pods and the unclaimed volumes of these nodes, if the machines end.
+ * They do not all hold a machine, because many are only caches or spare disks.
  */
-export const foldersLeftBehind = (observed: NodesObserved, pods: readonly TrimmedPod[]): string[] =>
-  (terminates(observed) ? pods.filter(needsNewPlace) : []).flatMap((pod) =>
-    hostFoldersOf(pod).map((folder) => `${folder} of ${ownerName(pod)} on ${pod.spec?.nodeName}`),
-  )
+export function dataLeftBehind(
+  observed: NodesObserved,
+  nodes: readonly string[],
+  pods: readonly TrimmedPod[],
+): string[] {
+  const { scheduling } = observed
+  if (scheduling === undefined || !terminates(observed)) return []
+  const foldersOf = (pod: TrimmedPod) =>
+    hostFoldersOf(pod).map((path) => `${path} of ${ownerName(pod)} on ${pod.spec?.nodeName}`)
+  return [
+    ...nodes.flatMap((node) => unclaimedVolumesOn(scheduling, node)),
+    ...pods.filter(needsNewPlace).flatMap(foldersOf),
+  ]
+}
 
 /**
  * Returns the `namespace/name` of the pods that mount a volume which the user has chosen to discard. They are not

@@ -15,6 +15,7 @@ import { type Finding, previewDrain } from '../../drain/preview.ts'
 import { servicesOf } from '../../drain/services.ts'
 import { hostFoldersOf } from '../../placement/host-folders.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { unclaimedVolumesOn } from '../../placement/only-copies.ts'
 import { startsFirst } from '../availability/start-first.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
 import { nameWithKind, nodeNameOf } from '../availability/workloads.ts'
@@ -137,6 +138,10 @@ export function checkCluster(observed: Observed, now: number, selector?: NodeSel
         pods
           .filter(needsNewPlace)
           .flatMap((pod) => hostFoldersOf(pod).map((folder) => `${ownerName(pod)} (${folder})`)),
+      ),
+      ...about(
+        'whether these unclaimed volumes hold data, which ends with the machine',
+        workers.flatMap((node) => unclaimedVolumesOn(scheduling, node)),
       ),
     ],
   }

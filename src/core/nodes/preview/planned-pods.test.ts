@@ -96,6 +96,33 @@ test('a released volume that was retained keeps its machine from being terminate
   expect(plan({ volumes }).leftOut).toEqual([])
 })
 
+function available(annotations: Record<string, string>) {
+  const { metadata, spec: { claimRef: _removed, ...spec } = {} } = localVolume('old', 'w2', 'old')
+  const retained = { ...spec, persistentVolumeReclaimPolicy: 'Retain' }
+  return { volumes: [{ metadata: { ...metadata, annotations }, spec: retained, status: { phase: 'Available' } }] }
+}
+
+test.each([{}, { 'pv.kubernetes.io/provisioned-by': 'local-volume-provisioner-w2' }])(
+  'an available volume that is retained is named if its machine ends, with the annotations %j',
+  (annotations) => {
+    const named = expect.stringContaining('volume old (Available, with the reclaim policy Retain) on w2')
+    const rotation = plan(available(annotations), { strategy: 'Replace' })
+    expect(rotation.leftOut).toEqual([])
+    expect(notesOf(rotation)).toContainEqual(named)
+    expect(checkCluster(observe(available(annotations)), T0).notChecked).toContainEqual(named)
+    expect(notesOf(plan(available(annotations)))).not.toContainEqual(named)
+  },
+)
+
+test.each([
+  { 'pv.kubernetes.io/bound-by-controller': 'yes' },
+  { 'pv.kubernetes.io/provisioned-by': 'rancher.io/local-path' },
+])('an available volume that is retained keeps its machine if %j shows an earlier claim', (annotations) => {
+  expect(plan(available(annotations), { strategy: 'Replace' }).leftOut).toMatchObject([
+    { node: 'w2', reason: 'LocalData' },
+  ])
+})
+
 test("a restart does not move a StatefulSet's pod away from its hostPath folder", () => {
   const withFolder = (more: Parameters<typeof placementPod>[2] = {}) => ({
     pods: [

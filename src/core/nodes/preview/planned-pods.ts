@@ -6,7 +6,7 @@ import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../p
 import type { Note } from '../../plan.ts'
 import { titled } from '../availability/records/interruptions.ts'
 import { podsOn } from '../availability/workloads.ts'
-import { foldersLeftBehind } from '../limits/local-data.ts'
+import { dataLeftBehind } from '../limits/local-data.ts'
 import { describePreemption } from '../limits/room.ts'
 import type { PlannedBatch, PlannedNode } from '../state/cluster-insight.ts'
 import type { Problem } from '../state/problem.ts'
@@ -105,9 +105,10 @@ export function placementNotes(
 }
 
 export function folderNotes(facts: RunFacts, batches: readonly PlannedBatch[]): Note[] {
-  const pods = batches.flatMap(({ nodes }) => nodes.flatMap(({ name }) => podsOn(facts, name)))
-  const title = 'the data in these hostPath folders does not move with the pods, and is lost with its machine'
-  return titled(title, [...new Set(foldersLeftBehind(facts.observed, pods))]).map((message) =>
+  const names = batches.flatMap(({ nodes }) => nodes.map(({ name }) => name))
+  const pods = names.flatMap((name) => podsOn(facts, name))
+  const title = 'any data in these hostPath folders or unclaimed volumes is lost with its machine'
+  return titled(title, [...new Set(dataLeftBehind(facts.observed, names, pods))]).map((message) =>
     note(NodeReason.LocalData, message, 'Warning'),
   )
 }

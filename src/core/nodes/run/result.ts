@@ -276,7 +276,7 @@ function unseenGaps(facts: RunFacts): string[] {
 const otherInterruptions = (facts: RunFacts): string[] => [
   ...describeDeletedPods(facts),
   ...titled('Ended while running', endedJobs(facts)),
-  ...titled('Data left behind in hostPath folders', facts.lock.hostFolders ?? []),
+  ...titled('Data left behind in hostPath folders or unclaimed volumes', facts.lock.hostFolders ?? []),
   ...titled('Preempted', preemptedWorkloads(facts)),
   ...titled('Pending for lack of room', strandedPods(facts)),
   ...titled('Uncordoned too early by somebody else', facts.lock.lostCordons?.map(nameWithPods) ?? []),

@@ -11,7 +11,7 @@ import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { ownerName } from '../../../drain/pod.ts'
 import { servedClaims } from '../../../drain/successors.ts'
 import { sameStatus } from '../../../status-equality.ts'
-import { foldersLeftBehind } from '../../limits/local-data.ts'
+import { dataLeftBehind } from '../../limits/local-data.ts'
 import { isDead } from '../../limits/repair.ts'
 import { neededLabelsWith } from '../../limits/successor-labels.ts'
 import type { ClusterNode } from '../../model.ts'
@@ -95,8 +95,9 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
 
 function hostFolders(facts: RunFacts): string[] | undefined {
   if (facts.profile.fate === 'Returns') return undefined
-  const pods = nodesToDrain(facts).flatMap(({ name }) => podsOn(facts, name))
-  const folders = foldersLeftBehind(facts.observed, pods).map((folder) => truncate(folder))
+  const names = nodesToDrain(facts).map(({ name }) => name)
+  const pods = names.flatMap((name) => podsOn(facts, name))
+  const folders = dataLeftBehind(facts.observed, names, pods).map((folder) => truncate(folder))
   return bounded([...new Set([...(facts.lock.hostFolders ?? []), ...folders])])
 }
 
