@@ -48,6 +48,7 @@ export async function listHeldLeases(client: KubeClient, namespace: string): Pro
       id: metadata.name,
       holder: spec.requester.identity,
       pool: spec.poolRef,
+      member: status?.clusterName,
       expiresAt: status?.expiresAt ?? '',
       storage: storageOf(backend),
     }

@@ -7,6 +7,8 @@ export interface HeldLease {
   readonly id: string
   readonly holder: string
   readonly pool: string
+  /** The name of the lease's cluster. The settings of earlier releases lack it. */
+  readonly member?: string | undefined
   readonly expiresAt: string
   /**
    * Where the lease's cluster is stored. `elsewhere` means that its backend is not `embedded`, so the cluster is not in
@@ -51,7 +53,7 @@ export interface UpSettings {
   /** When the backup was made. It is set only in a backup, and the first start from that backup removes it. */
   backedUpAt?: string
   /** The leases that were bound at the last stop or backup. Commands read them here when the host API server is not running. */
-  leases?: readonly HeldLease[]
+  leases?: readonly HeldLease[] | undefined
   /**
    * The registered clusters and unfinished node operations, for commands that run while the host API server does not.
    * The field is written at every change, because a crash would leave no time to write it.

@@ -399,6 +399,21 @@ describe.runIf(!ON_REAL_HOST)('a state folder with one damaged file', () => {
     await expectPurge('member.json')
   })
 
+  test.each(['stopped', 'running'])('a backup of a %s Kobe fails if a leased cluster is missing', async (state) => {
+    restore('stopped')
+    if (state === 'running') await kobe.cliOk('up', '--detach')
+    const archive = copyOf(`${state}.tgz`)
+    await kobe.cliOk('backup', archive)
+    const before = readFileSync(archive)
+    const folder = join(kobe.stateDir, 'members', leased)
+    // The folder is put back afterwards, so that the purge finds and stops the cluster's process.
+    renameSync(folder, copyOf('away'))
+    const result = await kobe.cli('backup', '--force', archive).finally(() => renameSync(copyOf('away'), folder))
+    expect(result).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(`are damaged: ${folder}\n`) })
+    expect(readFileSync(archive).equals(before)).toBe(true)
+    await expectPurge(leased)
+  })
+
   test('a backup of a running cluster with zeroed pages fails, and names its database', async () => {
     restore('stopped')
     await kobe.cliOk('up', '--detach')

@@ -26,7 +26,7 @@ import { describeLeases, listHeldLeases, withHost } from '../../local-kobe/held-
 import { entriesOfLosses } from '../../local-kobe/lost-writes.ts'
 import { describeOperations, readNodeWork } from '../../local-kobe/node-work.ts'
 import { runningProcess } from '../../local-kobe/run-lock.ts'
-import { readSettings, type UpSettings, writeSettings } from '../../local-kobe/settings.ts'
+import { type HeldLease, readSettings, type UpSettings, writeSettings } from '../../local-kobe/settings.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
 const ATTEMPTS = 5
@@ -40,9 +40,9 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
   try {
     const copy = stateDirAt(join(work, 'state', basename(dir.path)))
     const backedUpAt = formatTimestamp(Date.now())
-    const { leases = [], nodeWork } = await copyState(dir, copy, settings, context)
+    const { leases, nodeWork, steadyLeases } = await copyState(dir, copy, settings, context)
     writeSettings(copy.settingsFile, { ...settings, leases, nodeWork, backedUpAt })
-    const damaged = await findDamage(dir, copy)
+    const damaged = await findDamage(dir, copy, steadyLeases)
     if (damaged.length > 0 && existsSync(target))
       throw damageError(`no backup was written, so that a damaged one does not replace ${path}`, damaged)
     const bytes = await pack(copy.path, join(work, 'archive'), context.signal)
@@ -50,7 +50,7 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
     // The archive is kept, because it may be the only copy of the intact clusters on a disk that is failing.
     if (damaged.length > 0)
       throw damageError(`the backup in ${path} is damaged, and can be restored only in part`, damaged)
-    const missing = leases.filter(({ storage }) => storage !== 'sqlite')
+    const missing = leases?.filter(({ storage }) => storage !== 'sqlite') ?? []
     if (missing.length > 0)
       context.output.note(
         describeLeases(
@@ -75,10 +75,13 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
   }
 }
 
-/** Checks the copy, and returns the paths of the damaged files in the state directory. */
-async function findDamage(dir: StateDir, copy: StateDir): Promise<string[]> {
+/** Checks the copy, and returns the paths of the damaged files and of the missing leased clusters in the state directory. */
+async function findDamage(dir: StateDir, copy: StateDir, leases: readonly HeldLease[] = []): Promise<string[]> {
   const original = (path: string): string => join(dir.path, relative(copy.path, path))
   const damaged = emptyAuthorityFiles(copy).map(original)
+  for (const { member, storage } of leases)
+    if (storage === 'sqlite' && member !== undefined && !existsSync(join(copy.members, member)))
+      damaged.push(join(dir.members, member))
   for (const folder of [copy.host, ...memberNames(copy).map((name) => join(copy.members, name))])
     damaged.push(...(await damageInBackup(original(folder), folder)))
   for (const name of (await readdir(copy.members)).filter((entry) => entry.endsWith('.snapshot')))
@@ -135,7 +138,11 @@ async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { 
     // the member.
     const changed = members.filter((name) => before?.phases.get(name) !== after?.phases.get(name))
     for (const name of changed) await rm(join(copy.members, name), { recursive: true, force: true })
-    return before ?? settings
+    const { leases, nodeWork } = before ?? settings
+    // A lease that began or ended during the copy may lack its cluster in the copy without any damage.
+    const isSteady = ({ id, member = '' }: HeldLease): boolean =>
+      !changed.includes(member) && (after?.leases.some((lease) => lease.id === id) ?? true)
+    return { leases, nodeWork, steadyLeases: leases?.filter(isSteady) }
   }
   throw new Error('Kobe kept starting and stopping meanwhile')
 }
