@@ -91,6 +91,21 @@ test.each([
   expect([code, existsSync(join(bench.dir, '.kobe'))]).toEqual(isPurged ? [0, false] : [1, true])
 })
 
+test.each([
+  ['missing', undefined],
+  ['empty', ''],
+  ['from a crash', '{"seeded": true, "namespace": "kobe-system", "nodeWork": {"clusters": [], "operations": []}}'],
+])('a purge asks if the settings are %s, and so do not list the leases', async (_how, settings) => {
+  const dir = stateDirAt(join(bench.dir, '.kobe'))
+  mkdirSync(join(dir.members, 'pool-ci-1'), { recursive: true })
+  if (settings !== undefined) writeFileSync(dir.settingsFile, settings)
+  const purge = (answer: string) => bench.kobeWith({ ask: async () => answer }, 'down', '--purge')
+  expect(await purge('n')).toMatchObject({ code: 1, stderr: expect.stringContaining('cannot be read') })
+  expect(existsSync(dir.members)).toBe(true)
+  expect(await purge('y')).toMatchObject({ code: 0 })
+  expect(existsSync(dir.path)).toBe(false)
+})
+
 test('a cluster in memory is named, and never discarded from a subfolder', async () => {
   const status = { phase: 'Bound', clusterName: 'm' }
   const lease = { metadata: { name: 'lease-1' }, spec: { poolRef: 'ci', requester: { identity: 'bob' } }, status }

@@ -10,7 +10,13 @@ import { errorMessage } from '../../../base/error-message.ts'
 import { plural } from '../../../base/plural.ts'
 import { shellQuoted } from '../../../base/shell-quoted.ts'
 import { systemClock } from '../../../kube/clock.ts'
-import { refuseForeignEntries, removeStateDir, type StateDir, stateDirAt } from '../../../operator/start/state-dir.ts'
+import {
+  memberNames,
+  refuseForeignEntries,
+  removeStateDir,
+  type StateDir,
+  stateDirAt,
+} from '../../../operator/start/state-dir.ts'
 import { isKobeState } from '../../../operator/start/state-owner.ts'
 import type { CommandContext } from '../../define-command.ts'
 import { describeLeases, isInMemory, listHeldLeases, withHost } from '../../local-kobe/held-leases.ts'
@@ -29,6 +35,9 @@ const LEFT_ON_HOST =
   'the admin token in the Secret kobe-local-admin, if `kobe up` created them.'
 const NOT_RECORDED =
   'This state may hold registered clusters and unfinished node operations. To list them, start Kobe and run `kobe cluster list`.'
+const LEASES_UNKNOWN =
+  'The leases of this state cannot be read, and deleting it destroys every cluster in it, also the leased ones. ' +
+  'To list the leases, start Kobe and run `kobe list`.'
 
 interface DownOptions {
   readonly stateDir: string
@@ -72,6 +81,8 @@ async function whatStays({ path }: StateDir, hasNoHost: boolean): Promise<string
 interface AtStake {
   /** The leases whose clusters this `kobe down` would destroy. */
   readonly lost: readonly HeldLease[]
+  /** True if a purge would destroy clusters, and nothing says which of them are leased. */
+  readonly hasUnknownLeases: boolean
   /** The lines of the warning that name the affected node operations and registered clusters. */
   readonly nodeLines: readonly string[]
 }
@@ -81,12 +92,15 @@ async function findAtStake(
   context: CommandContext,
   { purge, hasNoHost, isRunning }: Readonly<Record<'purge' | 'hasNoHost' | 'isRunning', boolean>>,
 ): Promise<AtStake> {
-  const { leases = [], nodeWork, storage, seeded } = await currentSettings(dir, context, isRunning)
+  const { leases, nodeWork, storage, seeded, namespace } = await currentSettings(dir, context, isRunning)
+  // Without the recorded namespace, an empty list may only mean that the leases are in another one.
+  const isKnown = leases !== undefined && (leases.length > 0 || namespace !== undefined)
+  const hasUnknownLeases = purge && !isKnown && memberNames(dir).length > 0
   const isDiscarded = purge || storage === 'memory'
-  const lost = leases.filter(isDiscarded ? (lease) => !hasNoHost || lease.storage !== 'elsewhere' : isInMemory)
+  const lost = (leases ?? []).filter(isDiscarded ? (lease) => !hasNoHost || lease.storage !== 'elsewhere' : isInMemory)
   const losesHost = isDiscarded && !hasNoHost
-  if (nodeWork !== undefined) return { lost, nodeLines: describeStop(nodeWork, losesHost) }
-  return { lost, nodeLines: losesHost && seeded ? [NOT_RECORDED] : [] }
+  if (nodeWork !== undefined) return { lost, hasUnknownLeases, nodeLines: describeStop(nodeWork, losesHost) }
+  return { lost, hasUnknownLeases, nodeLines: losesHost && seeded ? [NOT_RECORDED] : [] }
 }
 
 /**
@@ -114,12 +128,14 @@ async function currentSettings(
   return { ...settings, ...current }
 }
 
-async function approve({ lost, nodeLines }: AtStake, options: DownOptions, context: CommandContext): Promise<void> {
+async function approve(atStake: AtStake, options: DownOptions, context: CommandContext): Promise<void> {
+  const { lost, hasUnknownLeases, nodeLines } = atStake
   const cause = options.purge ? 'Deleting the state destroys' : 'Stopping Kobe discards what is in memory, and so'
   const leaseLines = lost.length > 0 ? describeLeases(lost, (count) => `${cause} the clusters of ${count}`) : []
+  if (hasUnknownLeases) leaseLines.push(LEASES_UNKNOWN)
   if (leaseLines.length + nodeLines.length === 0) return
   context.output.note([...leaseLines, ...nodeLines])
-  if (options.isOfParent && lost.length > 0)
+  if (options.isOfParent && leaseLines.length > 0)
     throw usageError(
       `this Kobe runs in a parent folder, so it was not stopped: ${options.stateDir}`,
       `to stop it, run \`kobe down --state-dir ${shellQuoted(options.stateDir)}\``,
