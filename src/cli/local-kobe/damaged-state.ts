@@ -1,12 +1,12 @@
 /** Deals with damaged files in the state directory at the start of `kobe up`, before anything acts on them. */
 
-import { statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import type { HostHandle } from '../../backends/embedded/host-process.ts'
-import { damagedFiles } from '../../backends/embedded/records/damaged-files.ts'
+import { damagedFiles, hasDatabase } from '../../backends/embedded/records/damaged-files.ts'
 import { shellQuoted } from '../../base/shell-quoted.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
@@ -15,19 +15,59 @@ import { memberNames, type StateDir } from '../../operator/start/state-dir.ts'
 import { CA_FILE } from '../../operator/tls/authority/authority.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { hasNewLoss } from './lost-writes.ts'
+import { type UpSettings, writeSettings } from './settings.ts'
 
 export const emptyAuthorityFiles = (dir: StateDir): string[] =>
   [CA_FILE, 'ca.key']
     .map((name) => join(dir.tls, name))
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.size === 0)
 
-/** Throws if a file of Kobe's CA is empty. The start would take it for missing, and overwrite the other file with a new CA. */
-export function requireIntactAuthority(dir: StateDir): void {
+/** Returns true if an earlier `kobe up` has stored objects here. With `--host-kubeconfig`, only the members have databases. */
+const hasStoredObjects = (dir: StateDir): boolean =>
+  hasDatabase(dir.host) ||
+  (existsSync(dir.hostKubeconfig) && memberNames(dir).some((name) => hasDatabase(join(dir.members, name))))
+
+/**
+ * Creates the settings file before any database exists, so that a first start that fails does not look like a loss.
+ * @throws UserError if the settings of an earlier start are missing, as in a backup that was extracted only in part.
+ */
+export function ensureSettings(dir: StateDir): void {
+  if (existsSync(dir.settingsFile)) return
+  if (!hasStoredObjects(dir)) {
+    writeSettings(dir.settingsFile, {})
+    return
+  }
+  throw new UserError(`Kobe does not start, because ${dir.settingsFile} is missing`, {
+    why: 'the file has the ports that existing kubeconfigs name',
+    fix: 'restore the file from a complete backup. Or run this command to let Kobe choose new ports, and fetch the kubeconfigs again:',
+    run: `echo '{}' > ${shellQuoted(dir.settingsFile)}`,
+    exitCode: EXIT.unavailable,
+  })
+}
+
+/**
+ * Returns the file for lack of which a start would replace the CA of stored objects, unless the user has requested that.
+ * A Kobe that last served with `--tls-cert` may never have had a CA.
+ */
+export function missingAuthorityFile(dir: StateDir, { flags = [] }: UpSettings): string | undefined {
+  if (!hasStoredObjects(dir) || flags.some((flag) => flag.startsWith('--tls-cert='))) return undefined
+  const { tls } = dir
+  const has = (name: string): boolean => existsSync(join(tls, name))
+  // A serving certificate needs no key of a CA. Users may bring their own, and Kobe's first release stored nothing else.
+  if (has('rotate') || (!has('ca.key') && has('serving.crt') && has('serving.key'))) return undefined
+  return [CA_FILE, 'ca.key'].map((name) => join(tls, name)).find((path) => !existsSync(path))
+}
+
+/** Throws if a file of Kobe's CA is empty or lost. The start would create a new CA, and overwrite the other file. */
+export function requireIntactAuthority(dir: StateDir, settings: UpSettings, tlsCert: string | undefined): void {
   const [empty] = emptyAuthorityFiles(dir)
-  if (empty === undefined) return
-  throw new UserError(`Kobe does not start, because ${empty} is empty`, {
+  const file = empty ?? (tlsCert === undefined ? missingAuthorityFile(dir, settings) : undefined)
+  if (file === undefined) return
+  const prepare = empty === undefined ? `mkdir -p -m 700 ${shellQuoted(dir.tls)}` : `rm ${shellQuoted(empty)}`
+  throw new UserError(`Kobe does not start, because ${file} is ${empty === undefined ? 'missing' : 'empty'}`, {
     why: 'the file belongs to the CA that existing kubeconfigs and clients trust',
-    fix: 'restore the file from a backup. Or delete it, and fetch the kubeconfigs again when Kobe reports a new CA',
+    fix: 'restore the file from a complete backup. Or run this command to request a new CA, start Kobe, and fetch the kubeconfigs again:',
+    run: `${prepare} && echo 1s > ${shellQuoted(join(dir.tls, 'rotate'))}`,
     exitCode: EXIT.unavailable,
   })
 }

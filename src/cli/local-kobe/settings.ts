@@ -66,7 +66,9 @@ export function readSettings(path: string): UpSettings {
   try {
     return JSON.parse(readFileSync(path, 'utf8'))
   } catch {
-    throw new ConfigError(`${path} is not valid JSON; fix it, or remove it to let Kobe choose new ports`)
+    throw new ConfigError(
+      `${path} is not valid JSON; restore it, or replace its content with {} to let Kobe choose new ports`,
+    )
   }
 }
 

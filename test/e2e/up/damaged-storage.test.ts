@@ -162,9 +162,12 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     await kobe.cliOk('down')
   })
 
-  test('a lost CA is reported, and the kubeconfigs work again once it is restored', async () => {
+  test('a lost CA is replaced only on request, and the kubeconfigs work again once it is restored', async () => {
     const [folder, away] = [join(kobe.stateDir, 'tls'), join(kobe.dir, 'away')]
     renameSync(folder, away)
+    const { code, stderr } = await kobe.cli('up', '--detach')
+    expect([code, stderr]).toEqual([6, expect.stringContaining('ca.crt is missing')])
+    execFileSync('sh', ['-c', /mkdir .*/.exec(stderr)![0]])
     up = await kobe.up()
     expect(up.output()).toContain('has no CA')
     await interrupt(up)
@@ -371,7 +374,7 @@ describe.runIf(!ON_REAL_HOST)('a state folder with one damaged file', () => {
       expect(stderr, file).not.toContain('a bug in Kobe')
       if (code === 0) await expectNothingLost(file)
       else {
-        expect(stderr, file).toMatch(new RegExp(`${file}[^]*(restore|remove it)`))
+        expect(stderr, file).toMatch(new RegExp(`${file}[^]*restore`))
         refused.push(file)
       }
       await expectPurge(file)
@@ -388,6 +391,29 @@ describe.runIf(!ON_REAL_HOST)('a state folder with one damaged file', () => {
       'tls/ca.key',
     ])
   })
+
+  test.each([
+    ['settings.json', ['settings.json', 'tls']],
+    ['tls/ca.crt', ['tls']],
+    ['tls/ca.key', ['tls/ca.key', 'tls/serving.crt', 'tls/serving.key']],
+  ])(
+    'a backup that was cut short before %s is refused, until the commands in the refusals have run',
+    async (first, lost) => {
+      restore('stopped')
+      for (const file of lost) rmSync(join(kobe.stateDir, file), { recursive: true })
+      expect((await kobe.cli('backup', '--force', 'cut.tgz')).code).not.toBe(0)
+      const up = () => kobe.cli('up', '--detach', '--http-port', '0', '--https-port', '0')
+      for (const file of first === 'settings.json' ? [first, 'tls/ca.crt'] : [first]) {
+        const { code, stderr } = await up()
+        expect([code, stderr]).toEqual([6, expect.stringContaining(`${file} is missing`)])
+        execFileSync('sh', ['-c', /(mkdir|echo) .*/.exec(stderr)![0]])
+      }
+      expect(await up()).toMatchObject({ code: 0 })
+      expect(await kobe.cliOk('list')).toContain(leased)
+      expect(existsSync(join(kobe.stateDir, 'tls', 'rotate'))).toBe(false)
+      await expectPurge(first)
+    },
+  )
 
   test('the command in the refusal gives up only the damaged cluster', async () => {
     restore('stopped')

@@ -21,7 +21,7 @@ import { tarOf } from '../../../net/tar.ts'
 import { markStateDir, memberNames, type StateDir, stateDirAt } from '../../../operator/start/state-dir.ts'
 import { IGNORE_ALL, isKobeState } from '../../../operator/start/state-owner.ts'
 import type { CommandContext } from '../../define-command.ts'
-import { emptyAuthorityFiles } from '../../local-kobe/damaged-state.ts'
+import { emptyAuthorityFiles, missingAuthorityFile } from '../../local-kobe/damaged-state.ts'
 import { describeLeases, listHeldLeases, withHost } from '../../local-kobe/held-leases.ts'
 import { entriesOfLosses } from '../../local-kobe/lost-writes.ts'
 import { describeOperations, readNodeWork } from '../../local-kobe/node-work.ts'
@@ -78,7 +78,8 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
 /** Checks the copy, and returns the paths of the damaged files and of the missing leased clusters in the state directory. */
 async function findDamage(dir: StateDir, copy: StateDir, leases: readonly HeldLease[] = []): Promise<string[]> {
   const original = (path: string): string => join(dir.path, relative(copy.path, path))
-  const damaged = emptyAuthorityFiles(copy).map(original)
+  const lostAuthority = missingAuthorityFile(copy, readSettings(copy.settingsFile))
+  const damaged = [...emptyAuthorityFiles(copy), lostAuthority ?? []].flat().map(original)
   for (const { member, storage } of leases)
     if (storage === 'sqlite' && member !== undefined && !existsSync(join(copy.members, member)))
       damaged.push(join(dir.members, member))

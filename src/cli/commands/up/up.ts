@@ -30,7 +30,12 @@ import type { CommandContext } from '../../define-command.ts'
 import { listenError } from '../../host/listen-error.ts'
 import { requireEmbeddedHost, requireSameGivenHost } from '../../host/same-host.ts'
 import { prepareContainers } from '../../local-kobe/containers.ts'
-import { damageNotes, requireIntactAuthority, settleDamagedMembers } from '../../local-kobe/damaged-state.ts'
+import {
+  damageNotes,
+  ensureSettings,
+  requireIntactAuthority,
+  settleDamagedMembers,
+} from '../../local-kobe/damaged-state.ts'
 import {
   diskAttention,
   diskFullError,
@@ -111,7 +116,8 @@ async function startParts(
 
   const settings = readSettings(dir.settingsFile)
   requireEmbeddedHost(given, settings)
-  requireIntactAuthority(dir)
+  ensureSettings(dir)
+  requireIntactAuthority(dir, settings, options.tlsCert)
   noteDroppedFlags(given, settings)
   noteRestore(given, settings)
 
