@@ -1,4 +1,4 @@
-/** Decides which nodes of a scheduled run need another turn, because the arguments of its command have changed. */
+/** Finds the nodes of a run that got other arguments than its command has now, and gives them another turn under a schedule. */
 
 import type { Node } from '../../api/builtin/node.ts'
 import { hasSucceeded } from './command-stage.ts'
@@ -12,6 +12,10 @@ export const nodesWithOtherCommand = ({ commands, options }: RunRecord): string[
       ? name
       : [],
   )
+
+/** Returns those of them that count as done, or will, without getting the present command. */
+export const nodesLeftWithOtherCommand = (record: RunRecord): string[] =>
+  nodesWithOtherCommand(record).filter((name) => !record.commands.get(name)?.retry)
 
 /** Returns the record in which those nodes are due again. A suspect node is left for a person to decide about. */
 export function withChangedCommand(record: RunRecord, nodes: readonly Node[]): RunRecord {

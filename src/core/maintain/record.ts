@@ -66,7 +66,7 @@ export interface RunOptions {
   readonly scheduled?: boolean
   /** With `--scheduled`, the file name of the program that runs for each node. Its arguments may be secret, and are not stored. */
   readonly program?: string
-  /** With `--scheduled`, a salted digest of the present command with its arguments. */
+  /** In `kobe node maintain`, a salted digest of the present command with its arguments. */
   readonly commandDigest?: string
   readonly overrides?: Overrides
 }

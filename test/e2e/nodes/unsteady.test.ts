@@ -141,6 +141,25 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     expect([world.ran(), await world.leftovers()]).toEqual([['worker-2', 'worker-3', 'worker-1'], []])
   })
 
+  test.each(['--scheduled', ''])(
+    'a resume with other arguments names the nodes that a run %s has finished before',
+    async (flag) => {
+      await using world = await startMaintainWorld(cli)
+      const run = (flags: string, script: string) =>
+        world.shell(`kobe node maintain --yes --settle-time 0s --soak 0s ${flags} -- sh ${script} {node}`)
+      world.write('old.sh', '[ "$1" != worker-2 ]')
+      await expectEnd(run(flag, 'old.sh'), 9, '1 of 3 nodes done')
+      expect(await expectEnd(run('--resume', 'old.sh'), 9, '1 of 3 nodes done')).not.toContain('other arguments')
+      expect(await expectEnd(run('--resume --retry-changed --dry-run', 'patch.sh'), 0)).not.toContain('other arguments')
+      await expectEnd(
+        run('--resume', 'patch.sh'),
+        0,
+        'unless you add --retry NODE or --retry-changed: worker-1',
+        '3 of 3 nodes done. Done with an earlier command or other arguments: worker-1. To give them',
+      )
+    },
+  )
+
   test('a machine that has joined under the name of a finished node does not count as done', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-2', 'exit 1')

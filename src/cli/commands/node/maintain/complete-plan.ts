@@ -4,7 +4,7 @@ import type { Node } from '../../../../api/builtin/node.ts'
 import { isControlNode } from '../../../../api/node-facts.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { outdatedNodes } from '../../../../core/maintain/changed-command.ts'
+import { nodesLeftWithOtherCommand, outdatedNodes } from '../../../../core/maintain/changed-command.ts'
 import { hasRebootedSinceFinished, isChosen } from '../../../../core/maintain/node-changes.ts'
 import { MAX_NODES, type RunRecord } from '../../../../core/maintain/record.ts'
 import { valuesOf, valuesProblem } from '../../../../core/maintain/targets.ts'
@@ -125,6 +125,12 @@ function secondTurns(record: RunRecord): RolloutPlan['notes'] {
   return nodes.length === 0 ? [] : [note(NodeReason.Resumed, message, 'Warning')]
 }
 
+function formerCommands(record: RunRecord): RolloutPlan['notes'] {
+  const nodes = nodesLeftWithOtherCommand(record)
+  const message = `these nodes got another command or other arguments, and do not get the present ones unless you add --retry NODE or --retry-changed: ${named(nodes)}`
+  return nodes.length === 0 ? [] : [note(NodeReason.Resumed, message, 'Warning')]
+}
+
 export function completePlan(planned: Planned): RolloutPlan {
   const { plan } = planned
   const [refused] = REFUSALS.flatMap((check) => check(planned) ?? [])
@@ -132,7 +138,9 @@ export function completePlan(planned: Planned): RolloutPlan {
     NodeReason.LocksUnknown,
     'package locks and shutdown inhibitors are not checked, because Kobe runs no pod on the nodes',
   )
-  const notes = planned.record.options.retirement ? plan.notes : [...plan.notes, locks, ...secondTurns(planned.record)]
+  const notes = planned.record.options.retirement
+    ? plan.notes
+    : [...plan.notes, locks, ...secondTurns(planned.record), ...formerCommands(planned.record)]
   const basis = planned.record.options.retirement?.hasCommand === false ? 'how fast the pods start' : 'the command'
   return omitUndefined({ ...plan, refused, notes, estimateBasis: `it depends on ${basis}` })
 }

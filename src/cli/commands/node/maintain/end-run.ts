@@ -8,6 +8,7 @@ import { MAX_LISTED } from '../../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
+import { nodesLeftWithOtherCommand } from '../../../../core/maintain/changed-command.ts'
 import {
   describeOutcome,
   hasSucceeded,
@@ -97,6 +98,11 @@ function changesOf(
   return { systems: [], vanished, ...retirementResult(record, nodes, hasSucceeded) }
 }
 
+function otherCommandOf(record: RunRecord, done: readonly string[]): Pick<RunResult, 'doneWithOtherCommand'> {
+  const nodes = nodesLeftWithOtherCommand(record).filter((name) => done.includes(name))
+  return nodes.length === 0 ? {} : { doneWithOtherCommand: nodes }
+}
+
 interface CleanedUp {
   readonly result: RunResult
   /** The nodes that are NotReady after their command has succeeded. A resume waits for them, whatever its options. */
@@ -128,7 +134,17 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
   const down = new Set(nodes.filter((node) => !hasReadyCondition(node)).map(({ metadata }) => metadata.name))
   const awaited = record.options.retirement ? [] : unfinishedCommands(record).filter(([, one]) => hasSucceeded(one))
   return {
-    result: { done, notDone, suspects, skipped: run.skipped, cordoned, unreleased, resumable, ...changes },
+    result: {
+      done,
+      ...otherCommandOf(record, done),
+      notDone,
+      suspects,
+      skipped: run.skipped,
+      cordoned,
+      unreleased,
+      resumable,
+      ...changes,
+    },
     notBack: awaited.map(([name]) => name).filter((name) => down.has(name)),
   }
 }

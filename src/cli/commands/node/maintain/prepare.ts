@@ -51,7 +51,7 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun 
 const programOf = ({ command }: MaintainRequest): string => basename(command[0] ?? '')
 
 /**
- * Returns a digest by which a schedule notices that its arguments have changed. They may contain a secret, so the digest
+ * Returns a digest by which a resume notices that its arguments have changed. They may contain a secret, so the digest
  * is salted with the run's ID, slow to compute, and too short to identify a long secret.
  */
 const digestOf = ({ command }: MaintainRequest, id: string): string =>
@@ -63,11 +63,11 @@ const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options'
 })
 
 /**
- * Returns the record with the digest of the request's command, if a schedule began the run. With `--scheduled`, nodes that
+ * Returns the record with the digest of the request's command, unless it is a retirement. With `--scheduled`, nodes that
  * got other arguments are then due again. Another program gets here only if the user has accepted it with `--resume`.
  */
 function withCommandOf(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): RunRecord {
-  if (!record.options.scheduled || request.command.length === 0) return record
+  if (record.options.retirement || record.options.drill || request.command.length === 0) return record
   const next = { ...record, options: { ...record.options, commandDigest: digestOf(request, record.id) } }
   return request.isScheduled && record.options.program === programOf(request) ? withChangedCommand(next, nodes) : next
 }

@@ -20,6 +20,8 @@ export interface RunResult extends NodeChanges {
   /** The emptied nodes that the user may now delete. Set only for `kobe node retire`. */
   readonly deletable?: readonly string[]
   readonly done: readonly string[]
+  /** The nodes of `done` that got another command or other arguments than the last resume had. */
+  readonly doneWithOtherCommand?: readonly string[]
   readonly notDone: readonly string[]
   readonly suspects: readonly string[]
   readonly skipped: readonly SkippedNode[]
@@ -29,9 +31,18 @@ export interface RunResult extends NodeChanges {
   readonly resumable: boolean
 }
 
-export function describeCounts({ done, notDone, skipped, vanished, joined, deletable }: RunResult): string {
+function describeOtherCommand({ doneWithOtherCommand: nodes = [], resumable }: RunResult): string[] {
+  const how = resumable ? 'resume with --retry NODE' : 'start a new run that names them with --node'
+  return titled('Done with an earlier command or other arguments', nodes).map(
+    (sentence) => `${sentence}. To give them the present command, ${how}`,
+  )
+}
+
+export function describeCounts(result: RunResult): string {
+  const { done, notDone, skipped, vanished, joined, deletable } = result
   const sentences = [
     `${done.length} of ${plural(done.length + notDone.length + vanished.length, 'node')} done`,
+    ...describeOtherCommand(result),
     ...titled('Not done', notDone),
     ...titled('Vanished', vanished),
     ...titled(`Joined during the run, and not ${deletable ? 'retired' : 'maintained'}`, joined),
