@@ -84,3 +84,27 @@ test.each([
     expect(bench.sent('POST /v1/leases')).toHaveLength(requests)
   },
 )
+
+test.each([
+  [
+    '--identity=bot',
+    ['shared'],
+    'Found 1 active lease of identity bot in pool shared.',
+    'Other pools were not searched',
+  ],
+  ['--team=bost', ['shared'], 'Found no active lease of team bost in pool shared.', 'rule covers only shared'],
+  ['--team=bots', ['*'], 'Found 1 active lease of team bots in pool shared.', 'all the pools that your'],
+])('purge %s under a rule for %j says for whom and where it has looked', async (holder, pools, found, limit) => {
+  await using bench = await startCliBench({
+    'GET /v1/leases': json(200, [{ ...pending(FIRST), profile: 'shared', requester: 'bot', team: 'bots' }]),
+    'GET /v1/status': json(200, { auth: { sessions: [{ pools }] }, pools: [{ name: 'shared' }] }),
+    [`DELETE /v1/leases/${FIRST}`]: NO_CONTENT,
+  })
+  const { code, stderr } = await bench.kobe('purge', holder, '--yes')
+  expect(code).toBe(0)
+  for (const text of [found, limit]) expect(stderr).toContain(text)
+  expect(stderr).not.toContain('Nothing to do')
+  expect(JSON.parse((await bench.kobe('purge', holder, '--yes', '-o', 'json')).stdout).searchedPools).toEqual([
+    'shared',
+  ])
+})

@@ -1,3 +1,4 @@
+import { plural } from '../../../base/plural.ts'
 import type { LeaseSummary } from '../../../client/api.ts'
 import { releaseLease } from '../../../client/end-lease.ts'
 import { KobeError } from '../../../client/errors.ts'
@@ -39,7 +40,8 @@ export const purgeCommand = defineCommand({
     const api = await context.api()
     const recorded = recordedFiles(context, api)
     const leases = await context.call('listLeases', {})
-    const active = ((await selectedLeases(context, input)) ?? leases).filter(isActive)
+    const selection = await selectLeases(context, input)
+    const active = selection?.active ?? leases.filter(isActive)
     const orphansOnly = input.options.orphansOnly === true
     if (!orphansOnly && active.length > 0 && input.options.yes !== true) await ask(context, active)
     // Pending leases are released first. They would get the clusters that come free, and a lease cannot be released while a
@@ -50,21 +52,42 @@ export const purgeCommand = defineCommand({
     const { released, refusal } = await releaseAll(context, orphansOnly ? [] : ordered, stringOption(input, 'reason'))
     const orphans = await orphansAmong(api, recorded, leases)
     const cleanup = await cleanUp(context, [...filesOf(context, api, released), ...orphans])
-    await show(context, released, cleanup)
+    await show(context, released, cleanup, selection?.searchedPools)
     warnOfStaleKubeconfig(context, cleanup.removed)
     if (refusal !== undefined) throw refusal
     return cleanup.failed.length === 0 ? EXIT.ok : EXIT.failure
   },
 })
 
-/** Returns the leases that `--identity` and `--team` select, or undefined without these options. */
-async function selectedLeases(context: CommandContext, input: CommandInput) {
+/**
+ * Returns the active leases that `--identity` and `--team` select, or undefined without these options. It says where it
+ * has looked, because the server hides the leases of other pools, and a mistyped name selects nothing.
+ */
+async function selectLeases(context: CommandContext, input: CommandInput) {
   const isSelected = holderFilter(input)
   if (isSelected === undefined) return undefined
   if (input.options.orphansOnly)
     throw usageError('--orphans-only releases no leases', 'remove it, or --identity and --team')
-  return (await context.call('listLeases', { query: { all: 'true' } })).filter(isSelected)
+  const active = (await context.call('listLeases', { query: { all: 'true' } })).filter(isSelected).filter(isActive)
+  const { auth, pools } = await context.call('getStatus', {})
+  const searchedPools = pools.map(({ name }) => name)
+  const holder = (['identity', 'team'] as const)
+    .flatMap((option) => (input.options[option] === undefined ? [] : `${option} ${stringOption(input, option)}`))
+    .join(' and ')
+  const found = active.length === 0 ? 'no active lease' : plural(active.length, 'active lease')
+  const where =
+    searchedPools.length === 0
+      ? 'any pool that you may use'
+      : `${searchedPools.length === 1 ? 'pool' : 'pools'} ${searchedPools.join(', ')}`
+  context.output.note([`Found ${found} of ${holder} in ${where}.`, describeLimit(auth.sessions[0]?.pools)])
+  return { active, searchedPools }
 }
+
+/** Says which pools were left out. Even the pattern `*` can leave out a pool whose members run containers. */
+const describeLimit = (patterns: readonly string[] = []): string =>
+  patterns.includes('*')
+    ? 'These are all the pools that your AccessPolicy rule covers.'
+    : `Other pools were not searched, because your AccessPolicy rule covers ${patterns.length === 0 ? 'none' : `only ${patterns.join(', ')}`}.`
 
 /**
  * Releases the leases that the caller may release. A lease of the same identity in a pool that the caller's rule does
@@ -97,12 +120,14 @@ async function show(
   { output }: CommandContext,
   releasedLeases: readonly string[],
   { removed, updated, failed }: Cleanup,
+  searchedPools: readonly string[] | undefined,
 ): Promise<void> {
   const updatedKubeconfigs = updated.length === 0 ? undefined : updated
-  await output.result({ releasedLeases, removedKubeconfigs: removed, updatedKubeconfigs }, () => {
+  await output.result({ releasedLeases, removedKubeconfigs: removed, updatedKubeconfigs, searchedPools }, () => {
     for (const id of releasedLeases) output.line(`${id} released`)
     for (const path of removed) output.line(`${path} removed`)
     for (const path of updated) output.line(`${path} updated`)
-    if ([...releasedLeases, ...removed, ...updated, ...failed].length === 0) output.hint('Nothing to do.')
+    const isEmpty = [...releasedLeases, ...removed, ...updated, ...failed].length === 0
+    if (isEmpty && searchedPools === undefined) output.hint('Nothing to do.')
   })
 }
