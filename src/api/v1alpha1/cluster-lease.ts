@@ -108,7 +108,7 @@ const LeaseSpecSchema = withRules(
     ),
     awaited: optional(
       flag(
-        'Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. Default: false.',
+        'Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. A request of the HTTP API also ends if its cluster is not collected within a minute. Default: false.',
       ),
     ),
     alias: optional(

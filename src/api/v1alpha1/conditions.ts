@@ -60,6 +60,8 @@ export const ConditionType = {
    * absent otherwise.
    */
   SessionCut: 'SessionCut',
+  /** The client that waited for the lease has not collected its cluster. The condition is absent otherwise. */
+  Uncollected: 'Uncollected',
   /** The lease's cluster is verified to be destroyed. The condition is present only if the lease has a teardown receipt. */
   CleanupVerified: 'CleanupVerified',
   /** The lease's diagnostics have been stored. The condition is present only on an ended lease that has diagnostics enabled. */

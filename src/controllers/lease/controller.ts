@@ -84,7 +84,7 @@ async function pass(parts: LeaseParts, cached: ClusterLease): Promise<ReconcileR
   if (quota !== undefined && quota.held >= quota.cap) overQuota.add(ownerOf(lease))
   // An idle timeout is reported only after it has been stored. When a suspended machine wakes up, a heartbeat can race
   // with that write and keep the lease alive.
-  const isIdle = plan.notes.some(({ reason }) => reason === Reason.IdleTimeout)
+  const isIdle = plan.notes.some(({ reason }) => reason === Reason.IdleTimeout || reason === Reason.ClientSilent)
   if (!isIdle) notes.publish(lease, plan.notes)
   const result = await executeLease({ ...parts, observed, now, lease }, plan)
   if (isIdle && result !== 'lost') notes.publish(lease, plan.notes)

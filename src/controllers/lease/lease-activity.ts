@@ -4,6 +4,7 @@
  * while the API server was down), and when `idleTimeout` changes.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { isUncollected } from '../../core/lease/idle.ts'
 import { isPending } from '../../core/lease/lease-state.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -30,7 +31,7 @@ export function followLeaseActivity(leases: Pick<Informer<ClusterLease>, 'on'>, 
   const heardAt = (lease: ClusterLease): number | undefined => {
     const { uid } = lease.metadata
     const { idleTimeout, awaited } = lease.spec
-    if (idleTimeout === undefined && !(awaited && isPending(lease))) {
+    if (idleTimeout === undefined && !(awaited && (isPending(lease) || isUncollected(lease)))) {
       records.delete(uid)
       return undefined
     }

@@ -9,13 +9,14 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { canCopy } from '../../backends/backend.ts'
+import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { once } from '../../base/once.ts'
 import { wantsProof } from '../../core/cleanup/eligibility.ts'
 import type { Inspection } from '../../core/cleanup/inspection.ts'
 import { leaseUidOf, takenBy } from '../../core/instance/holder.ts'
 import { instanceCarries, isFree, isReservedFor } from '../../core/lease/candidates.ts'
-import { idleDeadline } from '../../core/lease/idle.ts'
+import { collectDeadline, idleDeadline } from '../../core/lease/idle.ts'
 import { isOver, isPending } from '../../core/lease/lease-state.ts'
 import type { BoundInstance, LeaseObserved } from '../../core/lease/observed.ts'
 import { isTokenOf } from '../../core/lease/token-secret.ts'
@@ -80,7 +81,8 @@ export async function observeLease(
  * does not show yet. The write that ends the lease uses the resourceVersion read here.
  */
 async function rereadIfIdle(deps: ControllerDeps, lease: ClusterLease): Promise<ClusterLease> {
-  const idleAt = idleDeadline(omitUndefined({ lease, heardAt: deps.activity.heardAt(lease) }))
+  const heard = { lease, heardAt: deps.activity.heardAt(lease) }
+  const idleAt = earliest(idleDeadline(heard), collectDeadline(heard))
   if (isOver(lease) || idleAt === undefined || deps.clock.now() < idleAt) return lease
   try {
     const read = await getIfPresent(deps.client, CLUSTER_LEASES, refOf(lease))

@@ -1,4 +1,4 @@
-/** Plans the Bound phase of a lease. The lease ends when it is deleted, expires, goes idle or loses its instance. */
+/** Plans the Bound phase of a lease. The lease ends when it is deleted, expires, goes idle, is not collected or loses its instance. */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -8,7 +8,7 @@ import { needsRepair } from '../instance/holder.ts'
 import { outageOf } from '../instance/leased.ts'
 import { instanceCarries } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
-import { idleDeadline } from './idle.ts'
+import { collectDeadline, idleDeadline } from './idle.ts'
 import { expiryOf, readinessStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { repairedStatus } from './repair.ts'
@@ -35,6 +35,11 @@ function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
   const { lease, connectTokenExists } = observed
   const expiry = expiryOf(observed)
   if (now >= expiry) return end(observed, 'Expired', { reason: Reason.Expired, message: expiredText(expiry) }, now)
+  const collectBy = collectDeadline(observed)
+  if (collectBy !== undefined && now >= collectBy) {
+    const message = 'the client that waited for it did not collect its cluster within a minute'
+    return end(observed, 'Released', { reason: Reason.ClientSilent, message }, now)
+  }
   const idleAt = idleDeadline(observed)
   if (idleAt !== undefined && now >= idleAt) {
     const message = `neither used nor kept alive by heartbeats for longer than ${lease.spec.idleTimeout}`
@@ -49,7 +54,7 @@ function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
   return {
     actions: connectTokenExists ? [] : [{ kind: 'CreateConnectToken' }],
     ...readiness(observed, now),
-    wakeAt: [expiry, idleAt],
+    wakeAt: [expiry, idleAt, collectBy],
   }
 }
 

@@ -1,15 +1,17 @@
 /**
  * Implements the idle timeout of a Bound lease. Heartbeats, and requests and open streams through `/connect`, count as
  * activity, which is stored in `status.lastHeartbeat`. An awaited request in the queue has a timeout of the same kind,
- * for which its client's open waits count as activity.
- * Activity through `/connect` is stored about four times per
- * timeout. The writer's clock may differ from this process's, so the stored time is clamped to around the time at which
+ * for which its client's open waits count as activity. Once it is Bound, its client has the same time to collect the cluster.
+ *
+ * Activity through `/connect` is stored about four times per timeout.
+ * The writer's clock may differ from this process's, so the stored time is clamped to around the time at which
  * this process saw the write.
  */
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
-import { isPending } from './lease-state.ts'
+import { ConditionType, findCondition, removeCondition } from '../../api/v1alpha1/conditions.ts'
+import { isPending, phaseOf } from './lease-state.ts'
 import type { LeaseObserved } from './observed.ts'
 
 const RECORDS_PER_TIMEOUT = 4
@@ -34,6 +36,25 @@ export function idleTimeoutMs(lease: ClusterLease): number | undefined {
 /** Reports whether the client that waits for a Pending lease has been silent for too long. */
 export const isClientSilent = (observed: Pick<LeaseObserved, 'lease' | 'heardAt'>, now: number): boolean =>
   isPending(observed.lease) && now >= (idleDeadline(observed) ?? Number.POSITIVE_INFINITY)
+
+/**
+ * Reports whether a lease was bound for a waiting client that has not come for it. Only the stored condition says so,
+ * so a lease that an earlier release has bound never counts.
+ */
+export const isUncollected = (lease: ClusterLease): boolean =>
+  phaseOf(lease) === 'Bound' && findCondition(lease.status?.conditions, ConditionType.Uncollected) !== undefined
+
+/** Returns the status change that records that the client has come for its cluster, or undefined if none is needed. */
+export const collectedStatus = (lease: ClusterLease): Pick<LeaseStatus, 'conditions'> | undefined =>
+  isUncollected(lease)
+    ? { conditions: removeCondition(lease.status?.conditions ?? [], ConditionType.Uncollected) }
+    : undefined
+
+/** Returns when a Bound lease ends unless its client collects it, in epoch milliseconds, or undefined if it need not. */
+export function collectDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | 'heardAt'>): number | undefined {
+  const isDue = lease.spec.awaited && isUncollected(lease) && lease.status?.keptAt === undefined
+  return isDue ? (heardAt ?? lastStoredActivity(lease)) + MAX_SILENCE_MS : undefined
+}
 
 /** Returns when the lease ends unless it is used again, in epoch milliseconds, or undefined if it has no idle timeout. */
 export function idleDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | 'heardAt'>): number | undefined {

@@ -10,6 +10,7 @@ import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isFromHttp } from '../access/lease-grant.ts'
 import { effectiveTtlMs } from '../access/ttl.ts'
 import { type Finding, withFindings } from '../findings.ts'
 import { sameStatus } from '../status-equality.ts'
@@ -96,7 +97,22 @@ export function boundStatus(observed: LeaseObserved, binding: LeaseBinding, now:
   if (url !== undefined) status.url = url
   // A lease with an idle timeout always gets `lastHeartbeat`, so that a missing value shows that the field was lost.
   if (lease.spec.idleTimeout !== undefined) status.lastHeartbeat = formatTimestamp(now)
-  return withConditions(lease, status, { bound: true, satisfiable: true, cause: boundTo(binding.instance.name) }, now)
+  const bound = withConditions(
+    lease,
+    status,
+    { bound: true, satisfiable: true, cause: boundTo(binding.instance.name) },
+    now,
+  )
+  // Whoever made a lease with kubectl can read its token from the Secret, so Kobe would not see it being collected.
+  if (!lease.spec.awaited || !isFromHttp(lease)) return bound
+  const context = { generation: lease.metadata.generation, now }
+  return { ...bound, conditions: withFindings(bound.conditions, [[ConditionType.Uncollected, UNCOLLECTED]], context) }
+}
+
+const UNCOLLECTED: Finding = {
+  status: 'True',
+  reason: Reason.Bound,
+  message: 'the client that waited for the lease has not collected its cluster',
 }
 
 const boundTo = (instance: string | undefined): LeaseCause => ({

@@ -8,6 +8,7 @@ import { ownerOf } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { leaseAuditFields } from '../../core/lease/audit-fields.ts'
 import { unstartedAddon, whyOutdated } from '../../core/lease/current-template.ts'
+import { isUncollected } from '../../core/lease/idle.ts'
 import { isPending, usableUntil } from '../../core/lease/lease-state.ts'
 import { auditCall } from '../server/audit-call.ts'
 import { renderLeaseKubeconfig } from './lease-kubeconfig.ts'
@@ -17,14 +18,21 @@ import { leaseDetail } from './lease-view.ts'
 import { rightError } from './require-right.ts'
 import { waitingView } from './waiting-view.ts'
 
-/** Returns the response for one lease. @throws KubeError if the lease's token cannot be created. */
+/**
+ * Returns the response for one lease, with which its holder collects the cluster.
+ * @throws KubeError if that cannot be recorded, or the lease's token cannot be created.
+ */
 export async function leaseAnswer(
   services: LeaseServices,
-  lease: ClusterLease,
+  found: ClusterLease,
   request: FastifyRequest,
   principal: Principal,
 ): Promise<LeaseDetail> {
-  const { deps, tokens, access } = services
+  const { deps, tokens, access, writes } = services
+  // The write comes before the answer, so that no crash leaves a client with a cluster that counts as uncollected. The
+  // wait of a client that has died meanwhile is answered too, but collects nothing.
+  const collects = isUncollected(found) && hasRight(principal, 'kubeconfig', found) && !request.socket.destroyed
+  const lease = collects ? await writes.collect(found) : found
   const detail = shownTo(principal, lease, leaseDetail(lease, waitingView(services, lease)))
   const withheld = rightError(principal, 'kubeconfig', leaseFacts(lease))
   if (withheld !== undefined) return { ...detail, kubeconfig_withheld: withheld.details.detail ?? withheld.message }

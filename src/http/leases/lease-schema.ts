@@ -46,7 +46,7 @@ export const CreateLeaseBody = object(
     ),
     awaited: nullable(
       flag(
-        'Promises that you keep reading or following the lease while it is Pending. If you are silent for a minute, the request is passed over and then ends. Default false.',
+        'Promises that you keep reading or following the lease while it is Pending. If you are silent for a minute, the request is passed over and then ends. It also ends if you do not read it within a minute of its binding. Default false.',
       ),
     ),
     wait_seconds: nullable(

@@ -10,7 +10,7 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { backoffMs, type Random } from '../../base/backoff.ts'
-import { type ActivityWriter, idleTimeoutMs, recordPauseMs, usedStatus } from '../../core/lease/idle.ts'
+import { type ActivityWriter, idleTimeoutMs, isUncollected, recordPauseMs, usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
@@ -29,7 +29,7 @@ interface LeaseUseDeps {
   readonly clock: Clock
   readonly log: Log
   readonly store: Pick<LeaseStore, 'peek' | 'onAnyChange'>
-  readonly writes: Pick<LeaseWrites, 'use'>
+  readonly writes: Pick<LeaseWrites, 'use' | 'collect'>
   /** The source of jitter for retries. Default `Math.random`. */
   readonly random?: Random
 }
@@ -47,6 +47,7 @@ export function createLeaseUse(deps: LeaseUseDeps): LeaseUse {
   const unsubscribe = deps.store.onAnyChange((name) => used.get(name)?.review())
   return {
     begin(name) {
+      collectByUse(deps, name)
       const lease = used.get(name) ?? new UsedLease(deps, name, () => forget(name))
       used.set(name, lease)
       return lease.begin()
@@ -60,6 +61,13 @@ export function createLeaseUse(deps: LeaseUseDeps): LeaseUse {
       done.abort()
     },
   }
+}
+
+/** Counts a cluster that is in use as collected, because its token may have come from the Secret or from an older replica. */
+function collectByUse({ store, writes, log }: LeaseUseDeps, name: string): void {
+  const lease = store.peek(name)
+  if (lease === undefined || !isUncollected(lease)) return
+  writes.collect(lease).catch((err: unknown) => log.warn({ lease: name, err }, 'use of a lease cannot be stored'))
 }
 
 /** Tracks the activity of one lease, from its first use until a whole pause between writes passes without any use. */

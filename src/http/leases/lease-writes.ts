@@ -10,7 +10,7 @@ import type { JobResult } from '../../api/v1alpha1/pool-revisions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { usedStatus } from '../../core/lease/idle.ts'
+import { collectedStatus, usedStatus } from '../../core/lease/idle.ts'
 import { isOver, phaseOf } from '../../core/lease/lease-state.ts'
 import { endedStatus, type LeaseCause, releasedStatus } from '../../core/lease/lease-status.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
@@ -40,6 +40,8 @@ export interface LeaseWrites {
   ): Promise<{ readonly lease: ClusterLease; readonly isRepeat: boolean }>
   keep(lease: ClusterLease, extension: Extension, job?: JobResult): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
+  /** Records that a waiting client has come for its cluster. Returns the lease as it is then, which may have ended. */
+  collect(lease: ClusterLease): Promise<ClusterLease>
   /** Withdraws the promise of a lease's client to wait for it. */
   stopWaiting(lease: ClusterLease): Promise<ClusterLease>
   /**
@@ -86,8 +88,9 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
       change(deps, await deps.store.recheck(lease), (now) =>
         withJob(now, decideKeep(now, extension, clock.now()), job),
       ),
-    heartbeat: (lease) =>
-      change(deps, lease, (now) => {
+    collect: (lease) => change(deps, lease, collectedStatus),
+    heartbeat: async (lease) =>
+      change(deps, await change(deps, lease, collectedStatus), (now) => {
         if (isOver(now)) throw new ApiError('lease_ended', omitUndefined({ detail: now.status?.message }))
         const last = parseTimestamp(now.status?.lastHeartbeat) ?? 0
         // Timestamps have whole seconds, so a heartbeat within a second of the stored one is not written. A stored time

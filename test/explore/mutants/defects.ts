@@ -429,8 +429,8 @@ const MEMBER_DEFECTS: readonly PlantedDefect[] = [
     name: 'nobody wakes a lease for its end',
     breaks: 'Wake',
     file: 'src/core/lease/bound.ts',
-    find: 'wakeAt: [expiry, idleAt],',
-    replace: 'wakeAt: [idleAt],',
+    find: 'wakeAt: [expiry, idleAt, collectBy],',
+    replace: 'wakeAt: [idleAt, collectBy],',
     worlds: ['small-expire'],
   },
 ]

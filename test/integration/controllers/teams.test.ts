@@ -5,6 +5,9 @@ import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { ownerReference } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLeaseInput } from '../../../src/api/v1alpha1/cluster-lease.ts'
+import { withAccessPolicyDefaults } from '../../../src/api/v1alpha1/defaults.ts'
+import { ACCESS_POLICIES } from '../../../src/api/v1alpha1/resources.ts'
+import { collectedStatus } from '../../../src/core/lease/idle.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { readFromRoot } from '../../support/harness/manual.ts'
 import {
@@ -203,4 +206,59 @@ test.each([0, 4])('the pool of the guide replaces its free members while %i are 
   await world.patchPool('a', { cluster: { version: 'v1.36.0' } })
   const replaced = () => world.inPhase('a', 'Ready').filter(({ metadata }) => !outdated.has(metadata.uid))
   await world.until('every free member is new', () => replaced().length === 6 - leased)
+})
+
+const OVER_HTTP = { requester: { type: 'ci', identity: 'ci', claims: [] } }
+
+/** Creates the policy without which a lease of the HTTP API is refused. */
+const admitCi = ({ client, namespace }: OperatorWorld) =>
+  client.create(
+    ACCESS_POLICIES,
+    withAccessPolicyDefaults({
+      metadata: { name: 'ci', namespace },
+      spec: {
+        auth: { serviceAccount: { name: 'ci', namespace } },
+        rules: [{ pools: ['a'], maxTtl: '1h', maxConcurrentLeases: 10 }],
+      },
+    }),
+  )
+
+test('a cluster that its waiter never collects is released, and no other is', async () => {
+  await using world = await createOperatorWorld(host, { stepped: true })
+  await admitCi(world)
+  await world.makePool('a', { size: 5 })
+  const waiter = () => ask(world, 'shop', { ...OVER_HTTP, awaited: true })
+  const [dead, collected, withdrawn] = [await waiter(), await waiter(), await waiter()]
+  const kept = [collected, withdrawn, await ask(world, 'shop', OVER_HTTP), await ask(world, 'shop', { awaited: true })]
+  await Promise.all([dead, ...kept].map(world.untilBound))
+  await world.quiet()
+  await patchLease(world, collected, { status: collectedStatus(world.lease(collected)!) })
+  await patchLease(world, withdrawn, { spec: { awaited: null } })
+  await world.quiet()
+  world.clock.skip(61 * SECOND)
+  await untilReason(world, dead, 'ClientSilent')
+  await world.quiet()
+  expect([dead, ...kept].map((name) => world.lease(name)?.status?.phase)).toEqual([
+    'Released',
+    ...Array(4).fill('Bound'),
+  ])
+  const ends = world.logs.filter(({ message }) => message === 'lease.ended').map(({ fields }) => fields)
+  expect(ends).toMatchObject([{ lease: dead, reason: 'ClientSilent' }])
+})
+
+test('a waiter has a whole minute to collect its cluster after a restart', async () => {
+  await using world = await createOperatorWorld(host, { stepped: true })
+  await admitCi(world)
+  await world.makePool('a', { size: 1 })
+  const name = await ask(world, 'shop', { ...OVER_HTTP, awaited: true })
+  await world.untilBound(name)
+  await world.operator().crash()
+  world.clock.skip(600 * SECOND)
+  await world.start()
+  await world.quiet()
+  world.clock.skip(50 * SECOND)
+  await world.quiet()
+  expect(reasonOf(world, name)).toBe('Bound')
+  world.clock.skip(11 * SECOND)
+  await untilReason(world, name, 'ClientSilent')
 })

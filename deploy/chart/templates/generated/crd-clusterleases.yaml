@@ -121,7 +121,7 @@ spec:
                   maxLength: 64
                   type: string
                 awaited:
-                  description: "Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. Default: false."
+                  description: "Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. A request of the HTTP API also ends if its cluster is not collected within a minute. Default: false."
                   type: boolean
                 alias:
                   description: An alias, unique among the requester's active leases.

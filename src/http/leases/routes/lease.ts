@@ -64,7 +64,7 @@ const GET_SCHEMA = leaseRoute('getLease', {
     "With `wait`, the server delays its response until the lease is no longer Pending. The response sets `Retry-After` for a Pending lease, and includes the kubeconfig for a Bound lease. If your AccessPolicy rule lists `view` under `leases`, you can also get the state of somebody else's lease. With `inspect`, you get the kubeconfig of a lease that its holder has kept for inspection.",
   querystring: WaitQuery,
   response: { 200: LeaseDetail },
-  errors: ['invalid_wait', 'invalid_request'],
+  errors: ['invalid_wait', 'invalid_request', 'conflict_retryable'],
 })
 const EXTEND_SCHEMA = leaseRoute('extendLease', {
   summary: 'Extend a lease',

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/harness/http-world.ts'
 import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
+import { isUncollected } from '../../../core/lease/idle.ts'
 
 let world: HttpWorld
 const as = (token: string) => ({ authorization: `Bearer ${token}` })
@@ -57,4 +58,38 @@ test.each([{}, { extend_ttl: '1m', extendTtl: '2m' }])('the extension %j is refu
     reason: 'invalid_request',
     field: 'extend_ttl',
   })
+})
+
+async function uncollectedLease() {
+  const { id } = await post({ awaited: true })
+  const { status } = await world.bind(id)
+  const mark = {
+    type: 'Uncollected',
+    status: 'True' as const,
+    reason: 'Bound',
+    message: '',
+    lastTransitionTime: status!.boundAt!,
+  }
+  await world.setLeaseStatus(id, { conditions: [...(status?.conditions ?? []), mark] })
+  await world.synced()
+  const isMarked = async () => isUncollected(await world.kube.get(CLUSTER_LEASES, { name: id, namespace: NAMESPACE }))
+  return { id, isMarked }
+}
+
+test.each([
+  ['GET', ''],
+  ['POST', '/heartbeat'],
+])('a waiter has collected its cluster when %s of the lease%s is answered', async (method, path) => {
+  const { id, isMarked } = await uncollectedLease()
+  expect((await world.call(method, `/v1/leases/${id}${path}`)).status).toBe(200)
+  expect(await isMarked()).toBe(false)
+})
+
+test('those who only look at a lease do not collect its cluster', async () => {
+  await world.policy('viewer', 'viewer', { leases: ['view'] })
+  const { id, isMarked } = await uncollectedLease()
+  expect((await world.call('GET', `/v1/leases/${id}`, undefined, as('viewer'))).status).toBe(200)
+  for (const path of ['/v1/leases', `/v1/leases/${id}/explain`])
+    expect((await world.call('GET', path)).status).toBe(200)
+  expect(await isMarked()).toBe(true)
 })

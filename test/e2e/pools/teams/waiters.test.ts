@@ -55,6 +55,24 @@ describe.runIf(needs('kubectl')).concurrent('a waiter', { timeout: 400_000 }, ()
     expect(suspended!.output()).toContain(`${silent[2]} has left the queue`)
   })
 
+  test('that is killed loses the cluster that it gets within its minute, and a live one keeps its own', async ({
+    expect,
+  }) => {
+    await using world = await startTeamsWorld({ size: 2, maxClusters: 2 })
+    const job = await world.job('shop')
+    const [collected, held] = [await job.json('lease', 'shared'), await job.json('lease', 'shared')]
+    const killed = job.start('lease', 'shared')
+    const id = await world.queued(killed)
+    killed.child.kill('SIGKILL')
+    await job.json('release', held.id)
+    const phaseOf = async (name: string) =>
+      (await world.leases()).find(({ metadata }) => metadata.name === name)?.status?.phase
+    await expect.poll(() => phaseOf(id), { timeout: 40_000 }).toBe('Bound')
+    await expect.poll(() => phaseOf(id), { timeout: 70_000, interval: 1_000 }).toBe('Released')
+    expect((await job.cli('explain', 'lease', id)).stdout).toMatch(/ClientSilent.*did not collect/s)
+    expect(await phaseOf(collected.id)).toBe('Bound')
+  })
+
   test('survives two minutes without Kobe, and keeps its place', async ({ expect }) => {
     await using world = await startTeamsWorld(ONE_CLUSTER)
     const job = await world.job('shop')
