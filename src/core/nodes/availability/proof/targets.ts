@@ -94,9 +94,9 @@ export function newReplacements(facts: RunFacts): ClusterNode[] {
     .filter((one) => !differs(facts, one) && notInService(observed, one) === undefined)
 }
 
-/** Returns the names of the replacements that have a Node, and have not gone into service while the change is unproven. */
-export function lateReplacements({ profile, lock, observed }: RunFacts): string[] {
-  if (!profile.launchesMachines || lock.proven) return []
+/** Returns the names of the replacements that have a Node, and have not gone into service. */
+export function lateReplacements({ profile, observed }: RunFacts): string[] {
+  if (!profile.launchesMachines) return []
   const late = observed.members.filter((one) => isInLedger(observed, one) && notInService(observed, one) !== undefined)
   return late.flatMap(({ node }) => node?.name ?? [])
 }
