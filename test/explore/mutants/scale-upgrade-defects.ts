@@ -24,7 +24,7 @@ export const SCALE_UPGRADE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a scaling group replaces the removed machines',
     breaks: 'Convergence',
-    file: 'src/core/nodes/scale/remove-machines.ts',
+    file: 'src/core/nodes/scale/scale-down.ts',
     find: 'terminateMachine(node, machineId, to)',
     replace: 'terminateMachine(node, machineId)',
     worlds: ['scale-down-group'],

@@ -18,7 +18,7 @@
  *    another node is not Ready.
  * 4. Its budget allowed evictions earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
  * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands. A pod that its successor
- *    will preempt counts as evicted too (`preempted-pods.ts`).
+ *    will preempt counts as evicted too (`kept-by-sets.ts`).
  * 6. Its workload is served and has not been tried on a target, and another of its pods moves or soaks (`proof/`).
  * 7. Moved pods fail on targets, or the first of them has yet to stay Ready there for the soak time.
  * 8. The room that Kobe has asked an autoscaler for does not exist yet (`kept-for-room.ts`).
@@ -39,7 +39,7 @@
  * - A forced drain cordons despite floors, and skips rule 4 and the soak.
  * - Repairs and rollbacks go ahead even if an earlier operation has left workloads with too few Ready pods.
  * - `allowNoRoom` clears `facts.requires.room`, so an Unschedulable successor is waited for only as long as an
- *   autoscaler may still add a node (`records/autoscaler-wait.ts`).
+ *   autoscaler may still add a node (`records/records.ts`).
  * - `allowPendingPods` clears all of `facts.requires`. A Failing successor is not waited for either, and the wait for
  *   recovery, the floors, and rules 1, 3, 6 and 7 are off.
  * - The plain drain of `kobe node drill` also clears `facts.requires` and skips all of the rules, so that the drill shows

@@ -8,17 +8,19 @@ import { memoizePair } from '../../../base/memoize.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { evictionOrder } from '../../drain/order.ts'
 import { priorityOf } from '../../placement/find-place.ts'
+import { victimsOfPod } from '../../placement/preemption.ts'
 import { isConfinedTo } from '../../placement/successor-fits.ts'
 import type { Problem } from '../state/problem.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { momentOf } from '../state/run-facts.ts'
+import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { mustStay } from './blocking-pods.ts'
+import { unsettledPods } from './evicted-pods.ts'
 import { evictionCandidates, isLeaving, type Kept, untilSuccessor } from './eviction-rules.ts'
 import { isPrimary } from './members.ts'
 import { createdAt } from './pod-health.ts'
 import { floorFor, type PodSet, setsOf } from './pod-sets.ts'
-import { pendingVictims, readyVictimsOf } from './preempted-pods.ts'
-import { budgetsCovering } from './workloads.ts'
+import { podState } from './pod-state.ts'
+import { healthOfPod, SCHEDULING_MS } from './workload-health.ts'
+import { budgetsCovering, isReadyPod, nodeNameOf } from './workloads.ts'
 
 /** The state of a workload or Service after the evictions and preemptions that are already decided. */
 interface Remainder {
@@ -118,4 +120,23 @@ const mustWait = ({ set, left, isLosing }: Remainder, count: number): boolean =>
 function problemOf(facts: RunFacts, pod: TrimmedPod, { set, isLosing }: Remainder, more?: string): Problem | undefined {
   if (set.awaited !== undefined) return untilSuccessor(facts, pod, set.awaited, more)
   return isLosing || set.floor === undefined ? undefined : mustStay(pod, set.floor.why)
+}
+
+function readyVictimsOf(facts: RunFacts, pod: TrimmedPod): TrimmedPod[] {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined) return []
+  return victimsOfPod(scheduling, pod, facts.entries.keys()).filter((victim) => isReadyPod(facts, victim))
+}
+
+/** Returns the Ready pods that the scheduler is expected to preempt for the replacements of already evicted pods. */
+function pendingVictims(facts: RunFacts): TrimmedPod[] {
+  const mayStillPreempt = (pod: TrimmedPod): boolean => {
+    const { kind, isDisplaced } = podState(facts, pod)
+    if (kind === 'Terminating') return facts.entries.has(nodeNameOf(pod)) && !!healthOfPod(facts, pod)?.uncreated
+    // If the scheduler has nominated no node within `SCHEDULING_MS`, it is assumed to have decided against preemption.
+    return !!isDisplaced && (!!pod.status?.nominatedNodeName || facts.now < createdAt(pod) + SCHEDULING_MS)
+  }
+  return unsettledPods(facts)
+    .filter((pod) => priorityOf(pod) > 0 && mayStillPreempt(pod))
+    .flatMap((pod) => readyVictimsOf(facts, pod))
 }

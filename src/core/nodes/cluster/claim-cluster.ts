@@ -10,7 +10,6 @@ import { reasonToYield } from '../limits/rival-operation.ts'
 import type { NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { obstacleRefusal } from '../replace/obstacles.ts'
-import { replaceRefusal } from '../replace/refusal.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
 import { entryOf, OPERATION_STATES } from '../state/cluster-state.ts'
 import { lockOf, setCluster, stateOf } from '../state/held-cluster.ts'
@@ -22,6 +21,7 @@ import { profileOf } from '../state/profile.ts'
 import { nodeDeadline, runFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { describeNodeTimeout } from '../state/timeouts.ts'
+import { isBehind, parseVersion } from '../state/version.ts'
 import { storedRequest } from '../targets/rotate-request.ts'
 import { scaleRefusal, scaleTarget } from '../targets/scale-target.ts'
 import { refuseStored } from '../targets/store-settings.ts'
@@ -254,4 +254,18 @@ function awaitPredecessor({ cluster, operation }: NodesObserved): Step | undefin
     reason: NodeReason.ClusterBusy,
     message: `waiting for operation ${lock.name} to release the cluster`,
   }
+}
+
+/** Returns why the provider or the operation's spec does not allow a rotation, if so. */
+function replaceRefusal({ operation: { spec }, cluster, capabilities, members }: NodesObserved): string | undefined {
+  if (!capabilities.replace)
+    return `provider ${cluster.spec.provider.type} cannot create and terminate machines, which strategy Replace needs`
+  if (spec.restart !== undefined)
+    return 'restart cannot be combined with strategy Replace: use createdBefore to replace every node'
+  const { version } = spec
+  if (version === undefined) return undefined
+  if (parseVersion(version) === undefined)
+    return `${JSON.stringify(version)} is not a Kubernetes version such as v1.31.2`
+  const control = members.find((member) => member.type === 'control' && isBehind(member, version))
+  return control && `control node ${control.name} runs a version older than ${version}: upgrade the control plane first`
 }

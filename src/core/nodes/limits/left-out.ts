@@ -4,9 +4,10 @@
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { DEFAULT_REBOOT_SETTINGS } from '../../../api/v1alpha1/provider-settings.ts'
 import { someOf } from '../../../base/some-of.ts'
-import type { ClusterNode } from '../model.ts'
-import { isAlive, surgeRoom } from '../state/ledger.ts'
+import type { ClusterNode, NodeFacts } from '../model.ts'
+import { isAlive, isInLedger, scalingGroupOf, surgeRoom } from '../state/ledger.ts'
 import type { Problem } from '../state/problem.ts'
 import { restartUndecided } from '../state/restart.ts'
 import {
@@ -17,10 +18,8 @@ import {
   isStopped,
   type RunFacts,
 } from '../state/run-facts.ts'
-import { cannotReplace } from './cannot-replace.ts'
-import { cannotRestart } from './cannot-restart.ts'
 import { dataAtRisk } from './local-data.ts'
-import { cannotLose } from './quorum.ts'
+import { cannotLose, holdsEtcd } from './quorum.ts'
 import { isDead } from './repair.ts'
 import { whySetAside } from './unreachable.ts'
 import { isWork } from './work.ts'
@@ -121,4 +120,60 @@ export function undecidedRestarts(facts: RunFacts, group: string): LeftOut[] {
       message: `cannot tell whether it needs a restart: ${why}`,
     }
   })
+}
+
+function cannotReplace(facts: RunFacts, member: ClusterNode): string | undefined {
+  const { observed } = facts
+  const { capabilities } = observed
+  if (holdsEtcd(facts, member) && !capabilities.etcdMembership)
+    return `it hosts etcd, and provider ${facts.spec.provider.type} cannot remove etcd members`
+  if (facts.groups.get(member.group)?.selector.names !== undefined)
+    return `group ${member.group} selects nodes by name, so a replacement would not belong to it`
+  if (mayRunUnseenPods(facts, member))
+    return 'its machine runs but matches no Node, so it cannot be drained: check the provider ID, or terminate it yourself'
+  if (!capabilities.scalingGroups) return undefined
+  const isInGroup =
+    scalingGroupOf(observed, member.group) !== undefined && (member.machine?.group ?? member.group) === member.group
+  return isInGroup ? undefined : `it is not in the scaling group of node group ${member.group}`
+}
+
+/**
+ * Returns true if a running machine has no Node, but may run pods under another Node name or for another cluster. A
+ * machine that Kobe itself requested as a replacement is excluded, because it has simply never joined.
+ */
+const mayRunUnseenPods = ({ observed }: RunFacts, member: ClusterNode): boolean =>
+  member.type !== 'etcd' &&
+  member.machine?.state === 'Running' &&
+  member.node === undefined &&
+  !isInLedger(observed, member)
+
+/**
+ * The remedy for each operating system on which a pod cannot use systemctl. Bottlerocket's SELinux policy forbids even
+ * privileged pods to control systemd, and Talos has no systemd.
+ */
+const WITHOUT_SYSTEMCTL = {
+  Bottlerocket: 'set provider.reboot.command to [apiclient, reboot]',
+  Talos: 'use provider webhook',
+}
+
+const isVirtual = ({ labels = {}, taints = [] }: NodeFacts): boolean =>
+  labels['eks.amazonaws.com/compute-type'] === 'fargate' ||
+  labels['type'] === 'virtual-kubelet' ||
+  taints.some(({ key }) => key === 'virtual-kubelet.io/provider')
+
+function cannotRestart(facts: RunFacts, { node }: ClusterNode): string | undefined {
+  const { type } = facts.spec.provider
+  if (node === undefined || (type !== 'reboot' && facts.profile.driver !== 'CommandLine')) return undefined
+  if (isVirtual(node)) return 'it is a virtual node, which has no machine to restart'
+  return type === 'reboot' ? whyNoJob(facts, node) : undefined
+}
+
+function whyNoJob(facts: RunFacts, node: NodeFacts): string | undefined {
+  const { reboot = DEFAULT_REBOOT_SETTINGS } = facts.spec.provider
+  const os = node.labels?.['kubernetes.io/os'] ?? 'linux'
+  if (os !== 'linux')
+    return `it runs ${os}, and provider reboot restarts only Linux: use \`kobe node maintain\` or provider webhook`
+  const [system, remedy] = Object.entries(WITHOUT_SYSTEMCTL).find(([name]) => node.osImage?.startsWith(name)) ?? []
+  const usesSystemctl = facts.profile.rollsGroups && reboot.command[0]?.endsWith('systemctl')
+  return system && usesSystemctl ? `a pod cannot use systemctl on ${system}: ${remedy}` : undefined
 }

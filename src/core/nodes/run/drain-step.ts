@@ -1,23 +1,29 @@
 /** Plans the drain as one step of a node. Restarts, upgrades, rotations and scale-downs all use it. */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { BlockCause } from '../../drain/model.ts'
+import { podName } from '../../drain/pod.ts'
+import { mustStay } from '../availability/blocking-pods.ts'
 import { keptProblem } from '../availability/index.ts'
 import { nodesAwaitingProof, proofProblem } from '../availability/proof/proof.ts'
 import { serviceSoakProblem } from '../availability/proof/service-soak.ts'
 import { dueTrialProblem } from '../availability/proof/trial-pod.ts'
+import { healthOfPod } from '../availability/workload-health.ts'
+import { leavingNodes, nodeNameOf, podsOn } from '../availability/workloads.ts'
 import { describeIfDown } from '../limits/unreachable.ts'
 import type { ClusterNode, DrainFacts } from '../model.ts'
 import { awaitLoadBalancers } from '../neighbours/guards.ts'
 import { isCancelled, isSuperseded } from '../state/cancellation.ts'
 import type { Problem } from '../state/problem.ts'
-import { deadlineOf, drainStart, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
+import { deadlineOf, drainStart, isForced, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep, skipStep } from '../state/step-view.ts'
 import { drainTimeoutSetting, nodeTimeoutSetting } from '../state/timeouts.ts'
 import { drainOverrides } from './drain-overrides.ts'
 import { afterDrainHooks } from './hook-steps.ts'
-import { keepForReturnedPods } from './returned-pods.ts'
+import { fitsElsewhere } from './suspicion.ts'
 
 /**
  * How long a drain must have run before a cancellation abandons it. PodDisruptionBudgets block evictions briefly in
@@ -119,4 +125,29 @@ function afterDrain(facts: RunFacts, member: ClusterNode): NextStep | undefined 
   const unproven = nodesAwaitingProof(facts).includes(member) ? reasonToStayUp(facts) : undefined
   if (unproven !== undefined) return { step: 'Draining', waits: unproven.message, forPods: true }
   return awaitLoadBalancers(facts, member) ?? afterDrainHooks(facts, member)
+}
+
+/**
+ * Returns a step that keeps the node up if it has the only Ready pods of a workload of two or more. The node waits while
+ * another pod may still become Ready elsewhere, and otherwise fails. Pods that fit on no other node do not keep it.
+ */
+function keepForReturnedPods(facts: RunFacts, { name, drain }: ClusterNode): NextStep | undefined {
+  const { returned = [] } = drain ?? {}
+  if (returned.length === 0 || isForced(facts) || facts.entries.get(name)?.upgrade !== undefined) return undefined
+  const leaving = new Set(leavingNodes(facts).keys())
+  const isLeaving = (pod: TrimmedPod): boolean => leaving.has(nodeNameOf(pod))
+  const isLast = (pod: TrimmedPod): boolean => {
+    const { mayBlock, workload, ready = [] } = healthOfPod(facts, pod) ?? {}
+    return mayBlock === true && (workload?.wanted ?? 0) > 1 && ready.includes(pod) && ready.every(isLeaving)
+  }
+  const pod = podsOn(facts, name).find(
+    (one) => returned.includes(podName(one)) && isLast(one) && fitsElsewhere(facts, one, leaving),
+  )
+  const health = pod && healthOfPod(facts, pod)
+  if (pod === undefined || health === undefined) return undefined
+  const why = `has come back despite the cordon, and ${health.workload.name} has no Ready pod on another node`
+  if (health.uncreated > 0 || !health.unready.every(isLeaving))
+    return { step: 'Draining', waits: mustStay(pod, why).message, forPods: true }
+  const advice = `remove its toleration of the cordon, or annotate it with ${Annotation.waitForReady}=false`
+  return failStep(NodeReason.PodMustStay, mustStay(pod, `${why}: ${advice}`).message)
 }

@@ -26,6 +26,7 @@ import { failStep, isEnding, type NextStep, type StepView, skipStep, withStep } 
 import { growingPool } from './beside-autoscalers.ts'
 import type { Course } from './course.ts'
 import { describeAbandoned, isAbandoned, isDrainAbandoned } from './drain-step.ts'
+import type { Pass } from './store-batch.ts'
 import { subjectOfDoubt } from './suspicion.ts'
 import { freezesOf } from './wait.ts'
 
@@ -39,13 +40,8 @@ import { freezesOf } from './wait.ts'
  */
 type Reaction = 'Ignore' | 'Pause' | 'Withdraw' | 'Postpone' | 'Defer' | 'Skip' | 'Fail'
 
-interface Situation {
-  readonly facts: RunFacts
-  readonly course: Course
-  /** The next steps of all nodes of the batch, before any interruption. */
-  readonly views: readonly StepView[]
-  readonly pause: readonly Problem[]
-}
+/** `views` are the next steps of all nodes of the batch, before any interruption. */
+type Situation = Pick<Pass, 'facts' | 'course' | 'views' | 'pause'>
 
 /** Returns what has happened. The reason of a problem is needed only where a fate fails or pauses. */
 type Detect = (situation: Situation, view: StepView) => Problem | string | false | undefined

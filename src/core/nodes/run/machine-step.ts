@@ -9,9 +9,11 @@
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { sameStatus } from '../../status-equality.ts'
+import type { NodeFacts } from '../model.ts'
 import type { MachineFacts, MachineFailure, MachineRequestKind, Settings } from '../provider-facts.ts'
-import { lastFailure, type MachineAction, type ProviderAction } from '../state/action.ts'
+import { lastFailure, type MachineAction, nodeFence, type ProviderAction } from '../state/action.ts'
 import { changesOf, hasSettings, outOfDate } from '../state/out-of-date.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
@@ -141,4 +143,23 @@ function restore({ before = {}, restoreCause }: BatchNode, on: NodeWithMachine):
   }
   if (isRestored) return request('Restoring', machine, { kind: 'StartMachine', ...targetOf(on) })
   return request('Restoring', machine, { kind: 'ApplySettings', ...targetOf(on), settings: before })
+}
+
+export const terminateMachine = (node: string, machineId: string, shrinkTo?: number): MachineAction =>
+  omitUndefined({ kind: 'TerminateMachine', node, machineId, shrinkTo })
+
+/**
+ * Returns the step that deletes the Node of a machine that the provider does not list, or the result of `ifRunning`
+ * while that machine may still run. A provider's list can be incomplete, and a running kubelet does not register again
+ * once its Node is deleted.
+ */
+export function deleteNode(
+  { observed }: RunFacts,
+  node: NodeFacts,
+  machineId: string | undefined,
+  ifRunning: (machineId: string) => NextStep,
+): NextStep {
+  if (machineId !== undefined && node.ready && observed.acceptedTerminations?.has(machineId) === false)
+    return ifRunning(machineId)
+  return { step: 'Terminating', action: { kind: 'DeleteNode', ...nodeFence(node) } }
 }

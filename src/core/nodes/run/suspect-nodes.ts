@@ -20,9 +20,8 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Suspicion, WatchedNode } from '../../../api/v1alpha1/proof-status.ts'
 import { controllerKey, ownerName } from '../../drain/pod.ts'
 import { sameStatus } from '../../status-equality.ts'
-import { evictions } from '../availability/index.ts'
 import { isNeededByLoadBalancer } from '../availability/load-balancers.ts'
-import { createdAt, hasCrashedBefore, scheduledAt } from '../availability/pod-health.ts'
+import { hasCrashedBefore, scheduledAt } from '../availability/pod-health.ts'
 import {
   describeUnready,
   failureOnNode,
@@ -36,7 +35,7 @@ import { closedNodes, closedProblem, openNodeChecks, returnedNodes } from '../av
 import { findWorkload, nodeNameOf } from '../availability/workloads.ts'
 import type { NodeFacts } from '../model.ts'
 import { excludeUntilUncordoned } from '../neighbours/guards.ts'
-import { labelling, taintOnly } from '../neighbours/node-labels.ts'
+import { labelling } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { isFailing } from '../state/checks.ts'
@@ -53,8 +52,8 @@ import { reopenChosenNodes } from './chosen-nodes.ts'
 import { longestRun, withCulprit } from './culprit.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
-  cordonSuspects,
   fitsOutside,
+  moveOff,
   PATIENCE_MS,
   storeSuspicion,
   subjectOfDoubt,
@@ -217,19 +216,12 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
       .filter((pod) => suspects.has(nodeNameOf(pod))),
     (pod) => (fitsOutside(facts, pod, suspects) ? 'movable' : 'pinned'),
   )
-  const cordons = cordonSuspects(facts, suspicion, pinned)
-  const since = momentOf(suspicion.movingSince, 0)
-  // On a suspect node that is not cordoned, only pods from before the test are evicted. Their replacements can land on
-  // the same node, and would otherwise be evicted over and over.
-  const due = (facts.now < since + PATIENCE_MS ? movable : []).filter(
-    (pod) => createdAt(pod) < since || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none',
-  )
-  const actions = [cordons, taintOnly(facts, testedTargets(facts)), evictions(facts, 'MoveFailingPod', due)].find(
-    ({ length }) => length > 0,
-  )
+  const due = facts.now < momentOf(suspicion.movingSince, 0) + PATIENCE_MS ? movable : []
+  const move = { purpose: 'MoveFailingPod', movable: due, pinned, targets: testedTargets(facts) } as const
+  const actions = moveOff(facts, suspicion, move)
   const message = `moving the pods that fail on ${named(suspicion.nodes)}, to see whether they run elsewhere`
   const waiting = waitingFor(facts, message)
-  if (actions !== undefined) return { ...waiting, actions }
+  if (actions.length > 0) return { ...waiting, actions }
   const judged = withCulprit(facts, suspicion)
   return sameStatus(suspicion, judged) ? waiting : { ...storeSuspicion(facts, judged), ...waiting, notes: [] }
 }

@@ -6,12 +6,15 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Suspicion } from '../../../api/v1alpha1/proof-status.ts'
 import { toleratesCordon } from '../../drain/pod.ts'
 import { successorFits } from '../../placement/successor-fits.ts'
+import { evictions } from '../availability/index.ts'
+import { createdAt } from '../availability/pod-health.ts'
 import { nodeNameOf } from '../availability/workloads.ts'
 import type { NodeFacts } from '../model.ts'
+import { taintOnly } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { named } from '../state/problem.ts'
-import type { RunFacts } from '../state/run-facts.ts'
+import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { holding, POLL_MS, report } from '../state/step.ts'
 import { suspectNode } from '../state/suspect.ts'
@@ -60,10 +63,28 @@ export function fitsElsewhere(
 export const fitsOutside = (facts: RunFacts, pod: TrimmedPod, excluded: ReadonlySet<string>): boolean =>
   !toleratesCordon(pod) && fitsElsewhere(facts, pod, excluded)
 
-/** Cordons the suspect nodes, except those that hold a `pinned` pod. A pinned pod is one that could run nowhere else. */
-export const cordonSuspects = (facts: RunFacts, suspicion: Suspicion, pinned: readonly TrimmedPod[]): NodeAction[] =>
-  suspectedNodes(facts, suspicion)
-    .filter(
-      ({ name, cordon, suspect }) => cordon === 'none' && !suspect && !pinned.some((pod) => nodeNameOf(pod) === name),
-    )
+interface Move {
+  readonly purpose: 'MoveFailingPod' | 'TestChange'
+  readonly movable: readonly TrimmedPod[]
+  /** The pods that could run nowhere else. Their nodes are not cordoned. */
+  readonly pinned: readonly TrimmedPod[]
+  readonly targets: ReadonlySet<string>
+}
+
+/** Returns the next actions that move pods off the suspect nodes: their cordons, the targets' taints, and then evictions. */
+export function moveOff(
+  facts: RunFacts,
+  suspicion: Suspicion,
+  { purpose, movable, pinned, targets }: Move,
+): NodeAction[] {
+  const cordons = suspectedNodes(facts, suspicion)
+    .filter(({ name, cordon, suspect }) => cordon === 'none' && !suspect && !pinned.map(nodeNameOf).includes(name))
     .map((node) => suspectNode(node, 'Cordon'))
+  // On a node that is not cordoned, only pods from before the test are evicted. Their replacements can land on the same
+  // node, and would otherwise be evicted over and over.
+  const since = momentOf(suspicion.movingSince, 0)
+  const due = movable.filter(
+    (pod) => createdAt(pod) < since || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none',
+  )
+  return [cordons, taintOnly(facts, targets), evictions(facts, purpose, due)].find(({ length }) => length > 0) ?? []
+}

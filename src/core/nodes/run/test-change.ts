@@ -11,22 +11,20 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Suspicion } from '../../../api/v1alpha1/proof-status.ts'
 import { plural } from '../../../base/plural.ts'
 import { controllerKey, podName } from '../../drain/pod.ts'
-import { evictions, keptFrom } from '../availability/index.ts'
-import { createdAt } from '../availability/pod-health.ts'
+import { keptFrom } from '../availability/index.ts'
 import { soakMs } from '../availability/proof/proof.ts'
 import { hasFailedSoaks, hasPassedSoak, movedPodsOnTargets } from '../availability/proof/service-soak.ts'
 import { targetNodes } from '../availability/proof/targets.ts'
 import { witnessesOf, workloadsOnTrial } from '../availability/proof/untried.ts'
 import { hasShortWorkload } from '../availability/test-rules.ts'
 import { nodeNameOf } from '../availability/workloads.ts'
-import { taintOnly } from '../neighbours/node-labels.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { serviceChecks } from '../state/checks.ts'
 import { named } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
-import { cordonSuspects, fitsOutside, storeSuspicion, unique, waitingFor } from './suspicion.ts'
+import { fitsOutside, moveOff, storeSuspicion, unique, waitingFor } from './suspicion.ts'
 
 /**
  * How long the pods get to leave the changed nodes. The service checks then get as long again, or two soak times if
@@ -76,20 +74,12 @@ function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const nodes = unique([...suspicion.nodes, ...movable.map(nodeNameOf)])
   if (nodes.length > suspicion.nodes.length) return update(facts, { ...suspicion, nodes })
   if (movable.length === 0 && !hasShortWorkload(facts)) return undefined
-  // On a node that is not cordoned, only pods from before the test are evicted. Their replacements can land on the same
-  // node, and would otherwise be evicted over and over.
-  const due = movable.filter(
-    (pod) =>
-      createdAt(pod) < momentOf(suspicion.movingSince, 0) || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none',
-  )
-  const steps = [
-    cordonSuspects(facts, suspicion, pinned),
-    taintOnly(facts, changed),
-    evictions(facts, 'TestChange', due),
-  ]
   return {
     ...waitingFor(facts, `${suspicion.cause}; moving pods off ${named(nodes)}, to see whether that helps`),
-    actions: movable.length === 0 ? [] : (steps.find(({ length }) => length > 0) ?? []),
+    actions:
+      movable.length === 0
+        ? []
+        : moveOff(facts, suspicion, { purpose: 'TestChange', movable, pinned, targets: changed }),
   }
 }
 

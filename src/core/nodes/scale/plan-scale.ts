@@ -12,8 +12,7 @@ import { missingData } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import type { ScaleTarget } from '../targets/scale-target.ts'
-import { finishScaleDown } from './remove-machines.ts'
-import { beginScaleDown, planScaleDown } from './scale-down.ts'
+import { beginScaleDown, finishScaleDown, planScaleDown } from './scale-down.ts'
 import { beginScaleUp, planScaleUp } from './scale-up.ts'
 
 export function planScale(facts: RunFacts, scale: ScaleTarget): Step {

@@ -3,6 +3,7 @@
  * they survive a crash of the operator.
  */
 
+import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { MAX_EVICTED, MAX_RECORDED, type WorkloadRecord } from '../../../../api/v1alpha1/availability-status.ts'
 import type { Batch } from '../../../../api/v1alpha1/batch-status.ts'
@@ -10,6 +11,7 @@ import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-sta
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { ownerName } from '../../../drain/pod.ts'
 import { servedClaims } from '../../../drain/successors.ts'
+import { schedulingFailureOf } from '../../../placement/pending-pods.ts'
 import { sameStatus } from '../../../status-equality.ts'
 import { dataLeftBehind } from '../../limits/local-data.ts'
 import { isDead } from '../../limits/repair.ts'
@@ -17,14 +19,16 @@ import { neededLabelsWith } from '../../limits/successor-labels.ts'
 import type { ClusterNode } from '../../model.ts'
 import { setLock } from '../../state/held-cluster.ts'
 import { after } from '../../state/lifetimes.ts'
-import { momentOf, type RunFacts } from '../../state/run-facts.ts'
+import { awaitsAutoscaler } from '../../state/make-room.ts'
+import { AUTOSCALER_PATIENCE_MS, autoscalerWaitMs, momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS, type Step } from '../../state/step.ts'
 import { truncate } from '../../state/step-view.ts'
 import { bounded, merged, withLatest } from '../../state/stored-lists.ts'
+import { letsPodsWait } from '../../state/surge.ts'
 import { openBudgetsWith } from '../closed-budgets.ts'
 import { daemonsWith } from '../daemons.ts'
 import { newVictims } from '../evicted-pods.ts'
-import { awaitsSuccessors } from '../index.ts'
+import { awaitsSuccessors, keptPods } from '../index.ts'
 import { missingRoom } from '../kept-for-room.ts'
 import { keptForProof } from '../proof/kept-pods.ts'
 import { soakEndsAt, soakProblem } from '../proof/proof.ts'
@@ -45,7 +49,6 @@ import {
   workloadNamed,
   workloadOfPod,
 } from '../workloads.ts'
-import { withAutoscalerWait } from './autoscaler-wait.ts'
 import { baselineOf, baselines, baselinesOfTest, mayLosePod } from './baselines.ts'
 import { gapTotals } from './gap-totals.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
@@ -227,4 +230,24 @@ export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): O
     daemons: daemonsWith(facts, members),
     repairs: members.length > 0 && members.every((member) => isDead(facts, member)) ? (repairs ?? 0) + 1 : repairs,
   })
+}
+
+/** Returns the pods without a node for whose sake the drains keep other pods of their workloads. */
+function podsAwaitingAutoscaler(facts: RunFacts): TrimmedPod[] {
+  if (facts.batch === undefined || !awaitsAutoscaler(facts)) return []
+  const workloads = new Set([...keptPods(facts).values()].flatMap(({ pod }) => workloadOfPod(facts, pod) ?? []))
+  return [...workloads].flatMap(({ pods }) => pods.filter(schedulingFailureOf))
+}
+
+/** Returns the lock with the start of the wait, or with its end. The time that it took is added to the batch's deadline. */
+function withAutoscalerWait(facts: RunFacts, lock: OperationLock): OperationLock {
+  if (lock.batch === undefined || !letsPodsWait(facts)) return lock
+  const { awaitsNodeSince, ...batch } = lock.batch
+  const isWaiting = podsAwaitingAutoscaler(facts).length > 0
+  const waitedMs = autoscalerWaitMs(facts)
+  if (isWaiting && waitedMs < AUTOSCALER_PATIENCE_MS)
+    return { ...lock, batch: { ...batch, awaitsNodeSince: awaitsNodeSince ?? formatTimestamp(facts.now) } }
+  if (awaitsNodeSince === undefined) return lock
+  const soakSeconds = (batch.soakSeconds ?? 0) + Math.ceil(waitedMs / 1000)
+  return { ...lock, ...(isWaiting && { noNodeCame: true }), batch: { ...batch, soakSeconds } }
 }
