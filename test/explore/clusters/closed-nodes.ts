@@ -39,7 +39,11 @@ export class ClosedNodes implements NodeFault {
     const { api, course } = context
     this.#context = context
     this.#closure = closure
-    course.onTarget.push((node) => this.#changed(node))
+    course.onTarget.push((node) => {
+      // A node that an autoscaler adds beside the staying ones is closed from its start, and so before any moved pod.
+      if (course.fate === 'removed') this.#unused.add(node)
+      this.#changed(node)
+    })
     api.listeners.push(({ type, object }) => {
       if (type === 'DELETED' && object.kind === 'Node') this.#forget(object.metadata.name)
     })

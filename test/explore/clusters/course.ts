@@ -5,7 +5,7 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
 import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
 import { isEndedByAutoscaler } from './full-nodes.ts'
-import type { Scenario } from './scenario.ts'
+import { forcesDrains, type Scenario } from './scenario.ts'
 import { chosenWorkers, type Fate, letsPodsWait, profileOf } from './ways.ts'
 
 type Listener = (node: string) => void
@@ -41,6 +41,8 @@ export class Course {
   readonly #batch = new Set<string>()
   /** Holds the UIDs of the pods of those apps that got a target as their node afterwards. */
   readonly #moved = new Set<string>()
+  /** Holds the apps of which the running operation has deleted a pod in a forced drain. */
+  readonly #forced = new Set<string>()
   #hasTerminated = false
 
   constructor(api: FakeApiServer, scenario: Scenario) {
@@ -52,6 +54,7 @@ export class Course {
       if (!chosen.includes(metadata.name)) this.targets.add(metadata.name)
     api.listeners.push(({ type, object, old }) => {
       if (type === 'EVICTED' && !isDaemon(object)) this.#left(object, [object.spec.nodeName])
+      if (type === 'EVICTED' && api.forced.has(object.metadata.uid)) this.#forced.add(object.metadata.labels?.app)
       if (type === 'ADDED' && object.kind === 'Node' && this.fate !== 'returns') this.#addTarget(object.metadata.name)
       if (type === 'MODIFIED') this.#modified(object, old)
     })
@@ -60,6 +63,8 @@ export class Course {
   /** Returns the successors of evicted pods that are on targets. */
   movedPods = (): Stored[] =>
     this.#api.all(PODS).filter(({ metadata }) => this.#moved.has(metadata.uid) && !metadata.deletionTimestamp)
+
+  wasForced = (app: string): boolean => forcesDrains(this.#scenario) && this.#forced.has(app)
 
   isMoved = ({ metadata }: Stored): boolean => this.#moved.has(metadata.uid)
 
@@ -86,6 +91,7 @@ export class Course {
       if (!isReady(pod) && this.targets.has(pod.spec.nodeName)) this.faulty.add(pod.spec.nodeName)
     this.#evictedApps.clear()
     this.#moved.clear()
+    this.#forced.clear()
   }
 
   #nodeOf = (name: string): Stored | undefined => this.#api.all(NODES).find(({ metadata }) => metadata.name === name)

@@ -109,6 +109,7 @@ export class Departures {
     // No successor is admitted while the last pod of a webhook waits for the replacement.
     return this.#shortThrough(node)
       .filter(({ name }) => !accepts('podWaitsForSuccessor', waits(closedGate(api)) || waits(name)))
+      .filter(({ name }) => !accepts('forcedDeletion', course.wasForced(name)))
       .map(({ name }) => `before ${name} is Ready elsewhere`)
   }
 

@@ -14,6 +14,10 @@ export const EXEMPTIONS = {
   harmlessPreemption: ['N26', 'the preemption of a last pod that has no budget and fits elsewhere'],
   preemptionByRepair: ['N26', "a preemption by the successor of a dead node's pod, until that node is replaced"],
   forcedDeletion: ['N15', 'whatever the deletion of a pod costs, once a forced drain has had its whole time'],
+  forcedWithoutRoom: [
+    'N41',
+    'a pod without a node after a forced drain, which keeps its deadline and so makes no room',
+  ],
   secondFailover: ['N27', 'a second failover beside ingredients that may block or reorder nodes'],
 
   // Cordons

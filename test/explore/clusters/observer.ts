@@ -260,7 +260,8 @@ export class Observer {
     const app = this.#appOf(pod)
     if (app === undefined) return
     if (this.#makesRoom && app.name.startsWith('full-') && lacksRoom(pod) && !lacksRoom(old ?? {}))
-      this.#report('Harm', `${app.name}: ${pod.metadata.name} has no node, although Kobe was to make room first`)
+      if (!this.accepts('forcedWithoutRoom', forcesDrains(this.#scenario)))
+        this.#report('Harm', `${app.name}: ${pod.metadata.name} has no node, although Kobe was to make room first`)
     if (
       !old &&
       !pod.metadata.labels.sidecar &&
