@@ -111,8 +111,8 @@ export function startOperator(
   return () => life.abort()
 }
 
-/** Nothing needs stopping afterwards: every part waits on the clock, which is dropped. */
-export async function startCluster({ scenario, api, clock }: World): Promise<Tenants> {
+/** Nothing needs stopping afterwards: every part waits on the clock, which is dropped. `mutate` may change each new pod. */
+export async function startCluster({ scenario, api, clock }: World, mutate?: (pod: Stored) => void): Promise<Tenants> {
   const client = api.client()
   const size = { control: scenario.operation === 'upgrade' ? 3 : 0, workers: scenario.workers, etcd: 0 }
   const dead = scenario.ingredients.flatMap(({ dead }) => (dead ? `worker-${dead}` : []))
@@ -139,6 +139,11 @@ export async function startCluster({ scenario, api, clock }: World): Promise<Ten
     api.patch(NODES, metadata, { metadata: { annotations: { [NODE_ANNOTATIONS.statusDelay]: statusDelay } } })
   await clock.advance(5_000)
   const tenants = new Tenants(api, clock, scenario)
+  const { admit } = api
+  api.admit = (pod) => {
+    admit(pod)
+    mutate?.(pod)
+  }
   if (autoscales(scenario)) bindZonalVolume(api, 'b')
   tenants.install()
   await clock.advance((dead.length > 0 ? 11 : 3) * MINUTE_MS)
