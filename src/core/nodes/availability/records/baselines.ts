@@ -12,7 +12,7 @@ import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { servicesOf } from '../../../drain/services.ts'
 import type { SchedulingFacts } from '../../../placement/model.ts'
-import type { RunFacts } from '../../state/run-facts.ts'
+import { isForced, type RunFacts } from '../../state/run-facts.ts'
 import { bounded, withLatest } from '../../state/stored-lists.ts'
 import { controllerRecords } from '../evicted-pods.ts'
 import { isKeptNow } from '../index.ts'
@@ -157,10 +157,11 @@ const movingBack = memoize((facts: RunFacts): ReadonlySet<Workload> => {
 /**
  * Returns true if a drain, or the test of a changed node, may evict a pod of the workload in this reconcile. While the
  * drains keep all of its pods, for example during a soak, the workload can count as recovered. A bad revision that its
- * owner makes meanwhile is then not blamed on the operation.
+ * owner makes meanwhile is then not blamed on the operation. A forced drain deletes even the pods that it keeps.
  */
 export const mayLosePod = (facts: RunFacts, workload: Workload): boolean =>
-  movingBack(facts).has(workload) || podsToEvict(facts, workload).some((pod) => !isKeptNow(facts, pod))
+  movingBack(facts).has(workload) ||
+  podsToEvict(facts, workload).some((pod) => isForced(facts) || !isKeptNow(facts, pod))
 
 const recordsWith = (facts: RunFacts, due: readonly Workload[]) =>
   withLatest(
