@@ -69,7 +69,9 @@ function isPutOff(facts: RunFacts, member: ClusterNode): boolean {
   // behind a blocked node.
   if (facts.profile.fate !== 'Returns' && isDead(facts, member)) return false
   const isSilent = type === 'worker' && isRunning(member) && node?.ready === false && node.mark === undefined
-  return isSilent && unavailableIn(facts, group).length < budgetOf(facts, group)
+  // A changed node that is down again is waited for, and is no reason to risk this one early.
+  const down = isSilent ? unavailableIn(facts, group).filter(({ name }) => !facts.lock.changed?.includes(name)) : []
+  return isSilent && down.length < budgetOf(facts, group)
 }
 
 const orderOf = ({ spec }: RunFacts, { name, type }: NodeGroup): number =>
