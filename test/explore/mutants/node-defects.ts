@@ -1,4 +1,5 @@
 /** Defects to plant in the planners of nodes: at least one per invariant, and one per rule that their worlds can show. */
+import { EXEMPTION_DEFECTS } from './exemption-defects.ts'
 import type { PlantedDefect } from './planted-defect.ts'
 import { PODS_AND_DATA_DEFECTS } from './pods-and-data-defects.ts'
 import { PROVIDER_DEFECTS } from './provider-defects.ts'
@@ -14,6 +15,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   ...SERVICE_DEFECTS,
   ...SAFEGUARD_DEFECTS,
   ...SCALE_UPGRADE_DEFECTS,
+  ...EXEMPTION_DEFECTS,
   {
     name: 'nodes that are unavailable already do not count against the budget',
     breaks: 'N1',

@@ -2,7 +2,7 @@
 import type { PlantedDefect } from './planted-defect.ts'
 
 const DOWN = 'src/core/nodes/scale/scale-down.ts'
-const UPGRADE = 'src/core/nodes/upgrade/upgrade-step.ts'
+const UPGRADE = 'src/core/nodes/upgrade/plan-upgrade.ts'
 
 export const SCALE_UPGRADE_DEFECTS: readonly PlantedDefect[] = [
   {

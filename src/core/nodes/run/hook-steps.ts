@@ -7,7 +7,6 @@
  */
 
 import type { OwedHooks } from '../../../api/v1alpha1/inherited-status.ts'
-import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -179,12 +178,9 @@ export function createJob(facts: RunFacts, { name, title, settings, node, when }
   return { kind: 'CreateJob', node, job, title, changesNothing: when === 'Pull' || isCheck }
 }
 
-/** Returns true if it is too late to run the hooks that precede a stop, an upgrade or a termination. */
-const hasBegun = ({ lock }: RunFacts, entry: BatchNode | undefined): boolean =>
-  isGoingDown(entry) || lock.scale?.removingSince !== undefined
-
 function asStep(facts: RunFacts, step: NodeStep, { name }: ClusterNode, tasks: readonly Task[]): NextStep | undefined {
-  const next = hasBegun(facts, facts.entries.get(name)) ? undefined : nextTask(facts, tasks)
+  const isTooLate = isGoingDown(facts.entries.get(name)) || facts.lock.scale?.removingSince !== undefined
+  const next = isTooLate ? undefined : nextTask(facts, tasks)
   if (next === undefined) return undefined
   if ('failure' in next) return failStep(next.failure.reason, next.failure.message)
   return { step, ...next, forPods: true }
