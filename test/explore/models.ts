@@ -37,5 +37,6 @@ export async function exploreNamed(name: string, bounds: Bounds): Promise<Explor
   const syncer = SYNCER_WORLDS.find((world) => world.name === name)
   if (syncer !== undefined) return await explore(syncerModel(syncer), bounds)
   if (name.includes(' under ')) return await (await import('../support/safeguards/as-world.ts')).exploreCell(name)
+  if (name.startsWith('cluster ')) return await (await import('./clusters/as-world.ts')).exploreCluster(name)
   throw new RangeError(`there is no world ${name}`)
 }

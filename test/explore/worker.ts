@@ -7,11 +7,12 @@ const jobs = workerData as readonly Job[]
 const defect = jobs[0]?.defect
 const check = defect === undefined ? undefined : plant(defect)
 const { exploreNamed } = await import('./models.ts')
-check?.()
 const answers: Answer[] = []
 for (const { world, maxStates } of jobs) {
   const exploration = await exploreNamed(world, { maxStates })
   answers.push({ world, exploration })
   if (defect !== undefined && exploration.violations.length > 0) break
 }
+// Some files are loaded only once a world needs them.
+check?.()
 parentPort?.postMessage(answers)

@@ -116,7 +116,9 @@ export class Course {
 
   #nodeChanged(node: Stored, old: Stored): void {
     const { name } = node.metadata
-    const differs = (key: string): boolean => node.status?.nodeInfo?.[key] !== old.status?.nodeInfo?.[key]
+    // A node that an autoscaler adds reports these for the first time, which is no change.
+    const before = old.status?.nodeInfo
+    const differs = (key: string): boolean => !!before?.[key] && node.status?.nodeInfo?.[key] !== before[key]
     if (this.fate === 'returns' && (differs('bootID') || differs('kubeletVersion'))) this.#addTarget(name)
     if (node.metadata.annotations?.[SUSPECTED_BY] !== undefined) this.faulty.add(name)
     if (isCordonedByKobe(node) && !isCordonedByKobe(old)) this.#cordoned(node)

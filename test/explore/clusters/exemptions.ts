@@ -18,6 +18,7 @@ export const EXEMPTIONS = {
     'N41',
     'a pod without a node after a forced drain, which keeps its deadline and so makes no room',
   ],
+  roomLostToFault: ['N41', 'a pod without a node while a target is closed or without power, which has taken the room'],
   secondFailover: ['N27', 'a second failover beside ingredients that may block or reorder nodes'],
 
   // Cordons

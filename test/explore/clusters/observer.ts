@@ -256,11 +256,19 @@ export class Observer {
 
   #works = (node: string): boolean => this.#api.all(NODES).some((one) => one.metadata.name === node && isReady(one))
 
+  #mayLackRoom(): boolean {
+    const isFaulty = (node: string): boolean => this.faults.some((fault) => fault.affects(node))
+    return (
+      this.accepts('forcedWithoutRoom', forcesDrains(this.#scenario)) ||
+      this.accepts('roomLostToFault', [...this.course.targets].some(isFaulty))
+    )
+  }
+
   #podChanged(pod: Stored, old: Stored): void {
     const app = this.#appOf(pod)
     if (app === undefined) return
     if (this.#makesRoom && app.name.startsWith('full-') && lacksRoom(pod) && !lacksRoom(old ?? {}))
-      if (!this.accepts('forcedWithoutRoom', forcesDrains(this.#scenario)))
+      if (!this.#mayLackRoom())
         this.#report('Harm', `${app.name}: ${pod.metadata.name} has no node, although Kobe was to make room first`)
     if (
       !old &&

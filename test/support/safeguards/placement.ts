@@ -189,15 +189,13 @@ export const PLACEMENT = {
   },
   'a database writes to a folder of its node': {
     apps: [statefulSet('db', 1, { pod: mounting('/data/db') })],
-    expects: ({ fate }) =>
-      fate === 'returns'
-        ? { ends: 'succeeds' }
-        : {
-            ends: 'stops',
-            spares: ['worker-1'],
-            keeps: { db: 1 },
-            names: [/\/data\/db.*--discard-volume default\/db/],
-          },
+    // Where the node returns, the pod would start on another node, without its folder.
+    expects: () => ({
+      ends: 'stops',
+      spares: ['worker-1'],
+      keeps: { db: 1 },
+      names: [/\/data\/db.*--discard-volume default\/db/],
+    }),
   },
   'folders of a node hold no machine': {
     apps: [
