@@ -23,7 +23,7 @@ const GOAL_RATIO = 1.15
 const MAX_ESTIMATE_ERROR_PERCENT = 25
 
 /** How many nodes the bad changes reached with seed 1 while Kobe worked in batches. Other seeds have no such bound. */
-const IN_BATCHES = { oneWorkload: 99, readiness: 99 }
+const IN_BATCHES = { oneWorkload: 13, readiness: 1 }
 
 const { values } = parseArgs({ options: { seed: { type: 'string', default: '1' }, part: { type: 'string' } } })
 const seed = Number(values.seed)

@@ -1806,13 +1806,30 @@ spec:
                       type: object
                       properties:
                         startedAt:
-                          description: When the batch began. `nodeTimeout` counts from this time.
+                          description: When the oldest node in progress began. Its `nodeTimeout` counts from this time.
                           format: date-time
                           type: string
                         group:
                           description: The node group of the batch. If there are several, the first.
                           minLength: 1
                           type: string
+                        window:
+                          description: Set if further nodes may join as others finish. Otherwise the next nodes wait until all of these are done.
+                          type: object
+                          properties:
+                            rank:
+                              description: The tier and the value of `orderBy` that a node must have to join.
+                              maxLength: 128
+                              type: string
+                            joined:
+                              description: How many nodes have joined.
+                              format: int32
+                              minimum: 0
+                              maximum: 2147483647
+                              type: integer
+                          required:
+                            - rank
+                            - joined
                         surge:
                           description: Whether the replacement nodes must be Ready before Kobe cordons the old nodes.
                           type: boolean
@@ -1926,9 +1943,15 @@ spec:
                                 maxLength: 253
                                 type: string
                               startedAt:
-                                description: When the node's turn began, if that was later than the start of its batch.
+                                description: When the node's turn began, if it is not the oldest node of its batch.
                                 format: date-time
                                 type: string
+                              soakSeconds:
+                                description: The time that soaks added to the node's deadline before the latest node joined its batch.
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                                type: integer
                               bootId:
                                 description: The node's boot ID when the batch began. A different ID proves a restart.
                                 minLength: 1
@@ -1968,6 +1991,10 @@ spec:
                                     minLength: 1
                                     maxLength: 512
                                     type: string
+                              suppliedAt:
+                                description: In a window with surge, when the node's replacement went into service.
+                                format: date-time
+                                type: string
                               stopRequestedAt:
                                 description: When Kobe decided to stop or restart the machine.
                                 format: date-time
@@ -2822,6 +2849,67 @@ spec:
                         - nodes
                         - controllers
                         - cause
+                    finished:
+                      description: The nodes that have left a window last. They must stay alive, and keep their place until their pods are Ready.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      maxItems: 250
+                      type: array
+                      items:
+                        description: One node.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the node.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          startedAt:
+                            description: When its turn began.
+                            format: date-time
+                            type: string
+                          drainedAt:
+                            description: When its drain ended.
+                            format: date-time
+                            type: string
+                          finishedAt:
+                            description: When its turn ended.
+                            format: date-time
+                            type: string
+                        required:
+                          - name
+                          - startedAt
+                          - drainedAt
+                          - finishedAt
+                    withdrawn:
+                      description: The nodes that Kobe has returned to service for a later turn.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 250
+                      type: array
+                      items:
+                        description: Node name.
+                        minLength: 1
+                        type: string
+                    turns:
+                      description: The finished turns, from which the end is estimated. A batch that is no window counts as one.
+                      type: object
+                      properties:
+                        count:
+                          description: How many there were.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                        seconds:
+                          description: How long they took in total.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                      required:
+                        - count
+                        - seconds
                     restarted:
                       description: External etcd machines that Kobe has restarted. They have no Node to annotate.
                       x-kubernetes-list-type: atomic

@@ -95,6 +95,7 @@ export const WAYS = {
       queueMicrotask(() => api.patch(NODES, { name: metadata.name }, { metadata: { annotations } }))
     })
     const stop = startOperator(fleet)
+    await clock.advance(5_000)
     const ref = { name: 'rotation', namespace: CLUSTER.namespace }
     const spec = { type: 'Rollout', strategy: 'Replace', clusterRef: { name: CLUSTER.name } } as const
     api.create(NODE_OPERATIONS, withNodeOperationDefaults({ metadata: ref, spec }))

@@ -23,12 +23,16 @@ export const FAILURE = {
 
 const BatchNodeSchema = object('One node of the batch.', {
   name: name('Node name, or the machine name if it has no Node.', { maxLength: 253 }),
-  startedAt: optional(timestamp("When the node's turn began, if that was later than the start of its batch.")),
+  startedAt: optional(timestamp("When the node's turn began, if it is not the oldest node of its batch.")),
+  soakSeconds: optional(
+    count("The time that soaks added to the node's deadline before the latest node joined its batch."),
+  ),
   bootId: optional(
     name("The node's boot ID when the batch began. A different ID proves a restart.", { maxLength: 64 }),
   ),
   machineId: optional(name('ID of the machine, so that Kobe can find it after its Node is deleted.')),
   before: optional(NodeSettingsSchema),
+  suppliedAt: optional(timestamp("In a window with surge, when the node's replacement went into service.")),
   stopRequestedAt: optional(timestamp('When Kobe decided to stop or restart the machine.')),
   terminateRequestedAt: optional(timestamp('When Kobe decided to remove the machine.')),
   stoppingDaemons: optional(
@@ -57,8 +61,17 @@ const BatchNodeSchema = object('One node of the batch.', {
 })
 
 export const BatchSchema = object('The nodes that are being changed together.', {
-  startedAt: timestamp('When the batch began. `nodeTimeout` counts from this time.'),
+  startedAt: timestamp('When the oldest node in progress began. Its `nodeTimeout` counts from this time.'),
   group: name('The node group of the batch. If there are several, the first.'),
+  window: optional(
+    object(
+      'Set if further nodes may join as others finish. Otherwise the next nodes wait until all of these are done.',
+      {
+        rank: text('The tier and the value of `orderBy` that a node must have to join.', { maxLength: 128 }),
+        joined: count('How many nodes have joined.'),
+      },
+    ),
+  ),
   surge: optional(flag('Whether the replacement nodes must be Ready before Kobe cordons the old nodes.')),
   paused: optional(
     flag('Whether the drains are paused until the cluster is healthy. The drain timeout then restarts.'),
@@ -84,6 +97,32 @@ export const BatchSchema = object('The nodes that are being changed together.', 
   ),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
 })
+
+/** The fields of `status.operation` that record finished turns. */
+export const TURN_FIELDS = {
+  finished: optional(
+    keyedList(
+      'The nodes that have left a window last. They must stay alive, and keep their place until their pods are Ready.',
+      object('One node.', {
+        name: name('Name of the node.', { maxLength: 253 }),
+        startedAt: timestamp('When its turn began.'),
+        drainedAt: timestamp('When its drain ended.'),
+        finishedAt: timestamp('When its turn ended.'),
+      }),
+      ['name'],
+      { maxItems: MAX_BATCH },
+    ),
+  ),
+  withdrawn: optional(
+    list('The nodes that Kobe has returned to service for a later turn.', name('Node name.'), { maxItems: MAX_BATCH }),
+  ),
+  turns: optional(
+    object('The finished turns, from which the end is estimated. A batch that is no window counts as one.', {
+      count: count('How many there were.'),
+      seconds: count('How long they took in total.'),
+    }),
+  ),
+}
 
 export type Batch = Static<typeof BatchSchema>
 export type BatchNode = Static<typeof BatchNodeSchema>

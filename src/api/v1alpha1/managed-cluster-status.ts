@@ -7,7 +7,7 @@
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
 import { AVAILABILITY_FIELDS } from './availability-status.ts'
-import { BatchSchema, FAILURE, MAX_BATCH, MAX_EXPOSED_PODS } from './batch-status.ts'
+import { BatchSchema, FAILURE, MAX_BATCH, MAX_EXPOSED_PODS, TURN_FIELDS } from './batch-status.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { HealthCheckStatusSchema } from './health-check.ts'
 import { DamageListSchema, INHERITED_FIELDS, JobWaitsSchema, OwedHooksSchema } from './inherited-status.ts'
@@ -123,6 +123,7 @@ const LockSchema = object('The current operation, which locks the cluster agains
   ),
   ...AVAILABILITY_FIELDS,
   ...PROOF_FIELDS,
+  ...TURN_FIELDS,
   restarted: optional(
     list('External etcd machines that Kobe has restarted. They have no Node to annotate.', name('Machine name.'), {
       maxItems: MAX_BATCH,

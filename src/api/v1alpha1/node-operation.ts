@@ -249,6 +249,7 @@ const NodeOperationStatusSchema = object('Progress of the operation.', {
     ),
   ),
   eta: optional(timestamp('Estimated completion time.')),
+  secondsLeft: optional(count('While the operation is frozen, how long the remaining nodes will probably take.')),
   message: optional(text('Human-readable status.', { maxLength: 4096 })),
   hold: optional(HoldSchema),
   gaps: optional(GapsSchema),

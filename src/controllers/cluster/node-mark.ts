@@ -49,7 +49,10 @@ export const isInMaintenance = ({ metadata }: Node, cluster: ManagedCluster): bo
 
 export function renderMark(observed: NodesObserved, bootId: string): Record<string, string> {
   const { cluster, operation } = observed
-  const until = formatTimestamp(momentOf(lockOf(cluster)?.batch?.startedAt, 0) + nodeTimeoutMs(cluster))
+  const { batch } = lockOf(cluster) ?? {}
+  const until = formatTimestamp(
+    momentOf(batch?.nodes.at(-1)?.startedAt ?? batch?.startedAt, 0) + nodeTimeoutMs(cluster),
+  )
   const owner: MarkOwner = {
     cluster: objectKey(cluster),
     uid: cluster.metadata.uid,

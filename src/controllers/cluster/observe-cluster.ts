@@ -86,7 +86,7 @@ export async function observeCluster(
 
 /**
  * Returns the nodes with a summary of the pods on each. During a batch, reconciles are frequent, so only the batch's
- * nodes get a summary.
+ * nodes get a summary, unless others may join it.
  */
 function withWorkloads(
   cluster: ManagedCluster,
@@ -98,10 +98,11 @@ function withWorkloads(
   const claimed = batch && new Set(batch.nodes.map(({ name }) => name))
   const byNode = session.pods.groups(BY_NODE)
   return facts.members.map((member) => {
-    if (claimed?.has(member.name) === false) return member
+    const isClaimed = claimed?.has(member.name)
+    if (isClaimed === false && batch?.window === undefined) return member
     const pods = byNode.get(member.name) ?? []
     return {
-      workload: claimed ? workloadOf(cluster.spec, pods, true, now) : idleWorkload(cluster, pods, now),
+      workload: isClaimed ? workloadOf(cluster.spec, pods, true, now) : idleWorkload(cluster, pods, now),
       ...member,
     }
   })

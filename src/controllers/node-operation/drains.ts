@@ -8,7 +8,7 @@ import { hasProgressed } from '../../core/drain/memory.ts'
 import type { DrainObserved, DrainPlan, EvictionAnswer } from '../../core/drain/model.ts'
 import { planDrain } from '../../core/drain/plan-drain.ts'
 import type { PodRef } from '../../core/drain/pod.ts'
-import { unservedClaims } from '../../core/drain/successors.ts'
+import { claimsHolding, unservedClaims } from '../../core/drain/successors.ts'
 import { podsReliedOn } from '../../core/nodes/availability/index.ts'
 import { recordedAsForced } from '../../core/nodes/availability/records/forced-pods.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
@@ -160,7 +160,6 @@ export class Drains {
   #observed(context: DrainContext): (DrainObserved & NodeDrain)[] {
     const { cluster, session, members } = context
     const lock = lockOf(cluster)
-    const { movedClaims } = lock?.batch ?? {}
     const facts = lock && runFacts(context, lock, this.#deps.clock.now())
     const restartedAt = momentOf(lock?.batch?.drainStartedAt, 0)
     const shared = {
@@ -175,18 +174,16 @@ export class Drains {
     return members.flatMap(({ name, node, machine }) => {
       const drain = this.#drains.get(name)
       if (drain === undefined || node === undefined) return []
+      const pods = session.pods.byIndex(BY_NODE, name)
       return {
         ...shared,
         ...drain,
         startedAt: Math.max(drain.startedAt, restartedAt),
         operationDeadline: facts ? deadlineOf(facts, name) : drain.operationDeadline,
         policy: { ...drainPolicyOf(context), ...drain.overrides },
-        unservedClaims:
-          movedClaims && drain.overrides?.awaitSuccessors
-            ? unservedClaims(movedClaims, podsToPlanWith(session.pods), batchNodes(context))
-            : [],
+        ...(drain.overrides?.awaitSuccessors && awaitedClaims(context, pods)),
         node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },
-        pods: session.pods.byIndex(BY_NODE, name),
+        pods,
         otherPods: podsBeside(name),
         attachedClaims: this.#volumes.claimsOn(name),
       }
@@ -210,3 +207,13 @@ export class Drains {
 
 const batchNodes = ({ cluster }: DrainContext): ReadonlySet<string> =>
   new Set(lockOf(cluster)?.batch?.nodes.map(({ name }) => name))
+
+function awaitedClaims(
+  context: DrainContext,
+  pods: DrainObserved['pods'],
+): Pick<DrainObserved, 'unservedClaims' | 'holdingClaims'> {
+  const { cluster, session, scheduling } = context
+  const moved = lockOf(cluster)?.batch?.movedClaims
+  const unserved = moved ? unservedClaims(moved, podsToPlanWith(session.pods), batchNodes(context)) : []
+  return { unservedClaims: unserved, holdingClaims: scheduling ? claimsHolding(pods, unserved, scheduling) : unserved }
+}

@@ -109,11 +109,10 @@ export interface DrainObserved {
   readonly daemonSets: ReadonlySet<string> | undefined
   /** The `namespace/name` of the PersistentVolumeClaims whose volumes are attached to this node. */
   readonly attachedClaims: ReadonlySet<string>
-  /**
-   * The PersistentVolumeClaims that evicted pods used and that no Ready pod uses yet. While there are any, no further
-   * pod with a volume is evicted.
-   */
+  /** The PersistentVolumeClaims that evicted pods used and that no Ready pod uses yet. The drain does not end while there are any. */
   readonly unservedClaims?: readonly string[]
+  /** Those of them that belong to a workload or Service on this node. While there are any, no further pod with a volume is evicted. */
+  readonly holdingClaims?: readonly string[]
   readonly successorWait?: SuccessorWait | undefined
   /** The PodDisruptionBudgets of the whole cluster, or at least of the namespaces of the node's pods. */
   readonly budgets: readonly DisruptionBudget[]

@@ -116,7 +116,7 @@ function mayAsk({ memory, budgets }: DrainObserved, pod: TrimmedPod, now: number
  * (evicted or waited for), its volumes may still be attached, or its replacement may not be Ready.
  */
 function volumeUnderWay(observed: DrainObserved, { evict, wait }: Pending): boolean {
-  if (observed.unservedClaims?.length) return true
+  if ((observed.holdingClaims ?? observed.unservedClaims)?.length) return true
   const accepted = evict.filter(({ metadata }) => observed.memory.get(metadata.uid)?.last.answer === 'Accepted')
   return [...wait, ...accepted].some((pod) => claimsOf(pod).length > 0) || detaching(observed).length > 0
 }

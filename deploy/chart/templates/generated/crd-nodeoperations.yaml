@@ -649,6 +649,12 @@ spec:
                   description: Estimated completion time.
                   format: date-time
                   type: string
+                secondsLeft:
+                  description: While the operation is frozen, how long the remaining nodes will probably take.
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                  type: integer
                 message:
                   description: Human-readable status.
                   maxLength: 4096

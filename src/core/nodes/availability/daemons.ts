@@ -84,6 +84,7 @@ export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): O
     return omitUndefined<DaemonNode>({ name, lastStart, unready: unready.length === 0 ? undefined : unready })
   })
   const earlier = daemons?.nodes.filter((one) => !members.some(({ name }) => name === one.name)) ?? []
+  const kept = earlier.filter(({ name }, at) => at >= earlier.length - KEPT_NODES || facts.entries.has(name))
   const revised = awaited.filter((set) => hasNewGeneration(facts, set)).map(({ metadata }) => metadata.uid)
   const excused = (node: DaemonNode): DaemonNode =>
     revised.length === 0
@@ -96,7 +97,7 @@ export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): O
   return {
     sets: [...sets].slice(-MAX_RECORDED),
     generations: generations.slice(-MAX_RECORDED),
-    nodes: [...earlier.slice(-KEPT_NODES).map(excused), ...nodes],
+    nodes: [...kept.map((node) => (facts.entries.has(node.name) ? node : excused(node))), ...nodes],
   }
 }
 

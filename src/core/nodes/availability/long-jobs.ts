@@ -6,7 +6,6 @@
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
-import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { DEFAULT_JOB_TIMEOUT } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -16,7 +15,7 @@ import type { ClusterNode, NodeFacts } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { nodeFence, releaseNode } from '../state/action.ts'
 import { setLock } from '../state/held-cluster.ts'
-import { isAutomatic } from '../state/operation.ts'
+import { isAutomatic, isThroughCloudStack } from '../state/operation.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isCordonedInAdvance, isServing, momentOf, nodeDeadline, type RunFacts } from '../state/run-facts.ts'
@@ -85,8 +84,7 @@ function cordonForJobs(facts: RunFacts, next: readonly ClusterNode[]): NodeActio
  */
 function postponedUntil(facts: RunFacts, member: ClusterNode): number {
   const deadline = jobDeadline(facts, member) ?? 0
-  const isCloudStack = facts.observed.operation.metadata.annotations?.[Annotation.requestedThrough] === 'cloudstack'
-  return isCloudStack
+  return isThroughCloudStack(facts.observed.operation)
     ? Math.min(deadline, nodeDeadline(facts, facts.lock.lastBatchAt ?? facts.lock.startedAt))
     : deadline
 }

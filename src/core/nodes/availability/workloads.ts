@@ -22,6 +22,7 @@ import type { ClusterNode } from '../model.ts'
 import { isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
+import { awaitsReplacement } from '../state/surge.ts'
 import { kindKey, podsOfOtherOwners, servesForOtherOwner } from './other-owners.ts'
 import { isUnready } from './pod-health.ts'
 
@@ -225,7 +226,11 @@ export const budgetsCovering = ({ observed: { scheduling } }: RunFacts, pod: Tri
   budgetsOf(pod, scheduling?.budgets ?? [])
 
 /** Returns the nodes of the batch that are still to be drained, whether they are Ready or not. */
-export const nodesToDrain = ({ batch, byName }: RunFacts): ClusterNode[] =>
+export const nodesToDrain = (facts: RunFacts): ClusterNode[] =>
+  nodesStillUp(facts).filter(({ name }) => !awaitsReplacement(facts, name))
+
+/** Returns the same, and also the nodes that wait for their replacement before their drain. */
+export const nodesStillUp = ({ batch, byName }: RunFacts): ClusterNode[] =>
   (batch?.nodes ?? []).flatMap((entry) => {
     const member = byName.get(entry.name)
     const stage = member?.machine?.command?.stage

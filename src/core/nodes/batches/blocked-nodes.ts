@@ -235,7 +235,7 @@ export const unansweredFailures = memoize((facts: RunFacts): ReadonlySet<string>
 })
 
 /** Returns a function that gives the rank of a node: its `Turn`, then the user's order, then its `failoverCost`. Lower ranks go first. */
-export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
+export const blockageOf = memoize((facts: RunFacts): ((member: ClusterNode) => number) => {
   const { scheduling, cluster } = facts.observed
   const turns = turnsByFindings(drainFindings(facts))
   const mending = mendingNodes(facts)
@@ -264,6 +264,12 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
       : Math.max(byState(member), withoutRoom?.get(member.name) ?? Turn.Resumed)
     return turn + byLabel(facts, member, failoverCost(facts, member))
   }
+})
+
+/** Returns true if the node is neither repaired first nor put off because its turn may fail. */
+export function isUnblocked(facts: RunFacts, member: ClusterNode): boolean {
+  const turn = Math.floor(blockageOf(facts)(member))
+  return turn === Turn.Free || turn === Turn.WithoutPods
 }
 
 /**

@@ -8,22 +8,19 @@
  *    blocked go late (`blocked-nodes.ts`).
  *    Otherwise the label of `orderBy` decides, and among equal workers those with the most untried workloads go first.
  * 3. The batch takes at most as many nodes as `maxUnavailable` or the surge allows. Dead nodes get batches of their
- *    own.
+ *    own. Nodes that join a window take the places that are free (`window.ts`).
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { compareNaturally } from '../../../base/compare-naturally.ts'
 import { plural } from '../../../base/plural.ts'
-import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/blocking-pods.ts'
 import { isPostponed } from '../availability/long-jobs.ts'
 import { hasTargetFor } from '../availability/proof/targets.ts'
 import { trialScores } from '../availability/proof/untried.ts'
 import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
-import { copiesAtRisk } from '../limits/local-data.ts'
 import { notRestarted } from '../limits/not-restarted.ts'
 import { isDead } from '../limits/repair.ts'
-import { crowdedOut, placementsOf, podsWithoutRoom } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { isResumed, isRetried } from '../state/command.ts'
@@ -31,11 +28,19 @@ import { surgeRoom } from '../state/ledger.ts'
 import { named } from '../state/problem.ts'
 import { completedRestart } from '../state/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
-import { surges } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
-import { blockageOf, discoverNoRoom, failoverCost, unansweredFailures, undrainableNodes } from './blocked-nodes.ts'
+import {
+  blockageOf,
+  discoverNoRoom,
+  failoverCost,
+  isUnblocked,
+  unansweredFailures,
+  undrainableNodes,
+} from './blocked-nodes.ts'
 import { inStages, type Stage } from './stages.ts'
+import { fitToJoin, oneVolumeEach, safeTogether } from './together.ts'
 import { byLabel, orderValue } from './user-order.ts'
+import { placeHolders } from './window.ts'
 
 export interface Work {
   /** The nodes that are still to be changed, as stages in the order in which they are worked on. */
@@ -94,6 +99,8 @@ export interface BatchSelection {
   readonly members: readonly ClusterNode[]
   /** A status message that gives the size of the batch and the limit that applied, or says why the batch is empty. */
   readonly message: string
+  /** A key that is equal for the nodes that may be in progress together. It is absent if these nodes go by themselves. */
+  readonly rank?: string | undefined
 }
 
 /**
@@ -159,8 +166,46 @@ export function upcomingNodes(facts: RunFacts): ClusterNode[] {
 }
 
 function pickFrom(facts: RunFacts, next: Stage, open: readonly ClusterNode[]): BatchSelection {
-  const { group, candidates } = next
+  const { group, tier } = next
   const eligible = eligibleIn(facts, { group, candidates: open })
+  const [first] = eligible
+  const hasRank = first !== undefined && tier !== undefined && placesIn(facts, next) > 1 && isOrdinary(facts, first)
+  const rank = hasRank ? `${tier}/${orderValue(facts, first) ?? ''}` : undefined
+  if (facts.batch === undefined) return { ...startWith(facts, next, eligible), rank }
+  const free =
+    placesIn(facts, next) -
+    new Set([
+      ...placeHolders(facts),
+      ...unavailableIn(facts, group.name)
+        .filter(() => !facts.batch?.surge)
+        .map(({ name }) => name),
+    ]).size
+  const members = fitToJoin(
+    facts,
+    sparingOneWorker(
+      facts,
+      eligible.filter((one) => isOrdinary(facts, one)),
+    ),
+    free,
+  )
+  return {
+    group,
+    members,
+    rank,
+    message: `${members.length} of ${next.candidates.length} left in group ${group.name}, beside those in progress`,
+  }
+}
+
+/** Returns false for a node that has to go before or after all others. */
+const isOrdinary = (facts: RunFacts, member: ClusterNode): boolean =>
+  rankOf(member) === ORDINARY && isUnblocked(facts, member)
+
+/** Returns how many nodes of the stage may be in progress at a time. */
+export const placesIn = (facts: RunFacts, stage: Stage): number =>
+  surgeSize(facts, stage) || Math.min(budgetOf(facts, stage.group.name), MAX_BATCH)
+
+function startWith(facts: RunFacts, next: Stage, eligible: readonly ClusterNode[]): BatchSelection {
+  const { group, candidates } = next
   const surge = surgeSize(facts, next)
   if (surge > 0) {
     const members = safeTogether(facts, eligible.slice(0, Math.min(surge, canarySize(facts, group, candidates))))
@@ -196,35 +241,11 @@ function pickFrom(facts: RunFacts, next: Stage, open: readonly ClusterNode[]): B
 const describeUnavailable = (nodes: readonly { readonly name: string }[]): string =>
   nodes.length === 0 ? 'no node may go' : `${named(nodes)} must be in service first`
 
-/**
- * Returns those of the nodes that can safely be drained at the same time; the others follow in later batches. At least
- * one node is always kept, so that the preflight checks report what blocks it.
- */
-function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonly ClusterNode[] {
-  if (members.length <= 1) return members
-  const placements = placementsOf(facts, members)
-  const placeAlone = (node: string) =>
-    placementsOf(
-      facts,
-      members.filter(({ name }) => name === node),
-    )
-  const blocked = new Set([
-    ...podsWithoutRoom(facts, placements).map(({ from }) => from),
-    ...crowdedOut(facts, members),
-    ...nodesSharingWorkloads(facts, placements, placeAlone),
-    ...(facts.profile.launchesMachines && surges(facts, members) ? [] : nodesSharingDaemons(facts, members)),
-    ...copiesAtRisk(facts.observed, members).map(({ node }) => node),
-  ])
-  if (blocked.size === 0) return members
-  const rest = members.filter(({ name }) => !blocked.has(name))
-  return rest.length === 0 ? members.slice(0, 1) : safeTogether(facts, rest)
-}
-
 function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly ClusterNode[] {
   const dead = candidates.filter((member) => isDead(facts, member))
   if (dead.length > 0) return dead
   const alike = oneFailedChange(facts, oneOrderValue(facts, candidates))
-  return oneStatefulNode(facts, oneZoneEach(facts, group, fewestZones(facts, alike)))
+  return oneVolumeEach(facts, oneZoneEach(facts, group, fewestZones(facts, alike)))
 }
 
 function oneOrderValue(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
@@ -245,10 +266,12 @@ function oneFailedChange(facts: RunFacts, candidates: readonly ClusterNode[]): r
  * Groups the candidates by zone in a command-line run, so that a batch fills up from the zone of its first node. Such a
  * run has no node groups with which the user could keep zones apart.
  */
-const fewestZones = (facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] =>
-  facts.profile.driver === 'CommandLine'
-    ? [...Map.groupBy(candidates, (one) => `${rankOf(one)}/${one.zone}`).values()].flat()
-    : candidates
+function fewestZones(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
+  if (facts.profile.driver !== 'CommandLine') return candidates
+  const busy = new Set([...facts.entries.keys()].map((name) => facts.byName.get(name)?.zone))
+  const busyFirst = candidates.toSorted((a, b) => Number(busy.has(b.zone)) - Number(busy.has(a.zone)))
+  return [...Map.groupBy(busyFirst, (one) => `${rankOf(one)}/${one.zone}`).values()].flat()
+}
 
 /**
  * Drops candidates so that a batch leaves at least one schedulable worker, if there are several. `maxUnavailable` alone
@@ -256,7 +279,7 @@ const fewestZones = (facts: RunFacts, candidates: readonly ClusterNode[]): reado
  */
 function sparingOneWorker(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
   if (facts.schedulableWorkers === facts.counts.worker) return candidates
-  let left = Math.max(1, facts.schedulableWorkers - 1)
+  let left = Math.max(1, facts.schedulableWorkers - 1) - placeHolders(facts).size
   return candidates.filter((member) => !isSchedulableWorker(member) || !isServing(member) || left-- > 0)
 }
 
@@ -268,17 +291,6 @@ function surgeSize(facts: RunFacts, { group, candidates }: Stage): number {
   const asked =
     group.type === 'worker' ? resolveAmount(maxSurge ?? maxUnavailable, byGroup.get(group.name)?.length ?? 0) : 1
   return Math.min(asked, surgeRoom(observed, group.name), MAX_BATCH)
-}
-
-/**
- * Limits a batch of a rotation to one node with persistent volumes. A drain moves one pod with a volume at a time, and
- * two concurrent drains would move two.
- */
-function oneStatefulNode({ profile }: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
-  const first = profile.launchesMachines ? candidates.find(({ workload }) => workload?.stateful) : undefined
-  return first === undefined
-    ? candidates
-    : candidates.filter((member) => member === first || !member.workload?.stateful)
 }
 
 /** Returns true if the change still needs a canary, because no node of the group is in service with the change applied yet. */

@@ -17,6 +17,13 @@ export function replacementProblem(facts: RunFacts): Problem | undefined {
   return causes.length === 0 ? undefined : { reason: NodeReason.NoReplacement, message: someOf(causes) }
 }
 
+/** Returns the retired nodes that have no replacement yet, and the replacements that lack a DaemonSet's pod. */
+export function nodesAwaitingReplacement(facts: RunFacts): string[] {
+  if (facts.profile.fate !== 'Replaced' || facts.profile.launchesMachines) return []
+  const retired = (facts.observed.retired ?? []).filter(({ awaitsReplacement }) => awaitsReplacement !== undefined)
+  return [...retired.map(({ name }) => name), ...nodesLackingDaemons(facts).map(({ node }) => node)]
+}
+
 /** A rotation replaces a machine again if it has a defect, so only a cordon needs the user. */
 const cordonedReplacements = (facts: RunFacts): string[] =>
   facts.observed.members

@@ -24,8 +24,8 @@ import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { completedRestart } from '../state/restart.ts'
-import { isCordonedInAdvance, isForced, isServing, type RunFacts } from '../state/run-facts.ts'
-import { letsPodsWait, surges } from '../state/surge.ts'
+import { differs, isCordonedInAdvance, isForced, isServing, type RunFacts } from '../state/run-facts.ts'
+import { letsPodsWait, surges, surgesByNode } from '../state/surge.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { podsGivenUp } from './local-data.ts'
 import { describeLostLabels, expectedSuccessors } from './successor-labels.ts'
@@ -85,6 +85,12 @@ function futureRoom(facts: RunFacts, going: readonly ClusterNode[]): Pick<Placem
   const { observed, batch, profile } = facts
   const nodesOf = (members: readonly ClusterNode[]): PlacementNode[] =>
     members.flatMap(({ name }) => (observed.scheduling && nodeOf(observed.scheduling, name)) ?? [])
+  if (surgesByNode(facts)) {
+    const unsupplied = going.filter(
+      (one) => isServing(one) && differs(facts, one) && !facts.entries.get(one.name)?.suppliedAt,
+    )
+    return { coming: expectedSuccessors(facts, unsupplied) }
+  }
   // A scale-down brings no nodes back. In a running batch with surge, the new nodes have already joined, so nothing has to be predicted.
   if (!letsPodsWait(facts)) return {}
   const restarted = (member: ClusterNode): PlacementNode[] =>

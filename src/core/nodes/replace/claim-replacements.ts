@@ -20,6 +20,7 @@ import { imageChangesWith } from '../limits/repair.ts'
 import { needsRoomFirst } from '../limits/room.ts'
 import { needsRepair } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
+import { batchWith } from '../run/plan-next.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import {
   aliveIn,
@@ -94,10 +95,13 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
   const { observed } = facts
   const { members } = pick
   const group = pick.group.name
-  const nodes = members.map((member) => entryFor(facts, member))
+  const { nodes, ...begun } = batchWith(
+    facts,
+    pick,
+    members.map((member) => entryFor(facts, member)),
+  )
   const batch = omitUndefined<Batch>({
-    startedAt: formatTimestamp(facts.now),
-    group,
+    ...begun,
     nodes,
     surge: surges(facts, members) || needsRoomFirst(facts, members) || undefined,
     outdated: othersInGroup(facts, { group, nodes }).filter((member) => differs(facts, member)).length,

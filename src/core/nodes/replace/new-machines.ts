@@ -6,6 +6,7 @@
 import type { Batch, BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
+import { memoizePair } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
@@ -41,6 +42,7 @@ import {
   type RunFacts,
   reasonsToUpdate,
 } from '../state/run-facts.ts'
+import { surgesByNode } from '../state/surge.ts'
 import { withLeadingV } from '../state/version.ts'
 
 /**
@@ -49,28 +51,27 @@ import { withLeadingV } from '../state/version.ts'
  */
 const LAUNCH_PATIENCE_MS = 60_000
 
-export function supplyOf(facts: RunFacts, batch: Batch): Supply {
+export const supplyOf = memoizePair((facts: RunFacts, batch: Batch): Supply => {
   const group = scalingGroupOf(facts.observed, batch.group)
   const supply = group === undefined ? createdByKobe(facts, batch) : launchedByGroup(facts, batch, group)
-  const writes = newNodeWrites(facts, batch)
+  const writes = othersInGroup(facts, batch).flatMap((member) => newNodeWrite(facts, member) ?? [])
   return {
     actions: [...supply.actions, ...writes],
     waits: supply.waits ?? (writes.length === 0 ? undefined : 'labelling the new nodes'),
     waitsByNode: supply.waitsByNode,
     failure: supply.failure ?? offTarget(facts, batch),
   }
-}
+})
 
 /**
- * Returns the writes that give each new node its predecessor's labels and taints, and protect it from autoscalers. An
+ * Returns the write that gives a new node its predecessor's labels and taints, or protects it from autoscalers. An
  * autoscaler could otherwise remove the node, which is empty until its predecessor is drained.
  */
-const newNodeWrites = (facts: RunFacts, batch: Batch): NodeAction[] =>
-  othersInGroup(facts, batch).flatMap((member) => {
-    const { node } = member
-    if (node === undefined || !isInLedger(facts.observed, member)) return []
-    return carryOver(node, replacementRecordOf(facts.observed, member)) ?? guardNode(node, AUTOSCALER_GUARDS) ?? []
-  })
+function newNodeWrite({ observed }: RunFacts, member: ClusterNode): NodeAction | undefined {
+  const { node } = member
+  if (node === undefined || !isInLedger(observed, member)) return undefined
+  return carryOver(node, replacementRecordOf(observed, member)) ?? guardNode(node, AUTOSCALER_GUARDS)
+}
 
 /** Returns the nodes of the batch's group whose machine is alive, and that are not in the batch. */
 export function othersInGroup({ observed }: RunFacts, { group, nodes }: Pick<Batch, 'group' | 'nodes'>): ClusterNode[] {
@@ -173,7 +174,9 @@ function createOne(facts: RunFacts, replacement: Replacement): Supply {
  * last, because a cloud controller may set the labels that select it only after the Node has registered.
  */
 function awaitService(facts: RunFacts, member: ClusterNode, group: string): Supply {
-  const why = unverified(facts, member)
+  const why =
+    unverified(facts, member) ??
+    (surgesByNode(facts) && newNodeWrite(facts, member) ? 'it is being labelled' : undefined)
   if (why !== undefined || member.group === group)
     return { actions: [], waits: why && `replacement ${member.name}: ${why}` }
   const message = `replacement ${member.name} belongs to group ${member.group} instead of ${group}: it lacks a label or zone of that group's selector, or matches an earlier group`

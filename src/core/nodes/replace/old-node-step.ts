@@ -24,18 +24,21 @@ import { drainStep } from '../run/drain-step.ts'
 import { askProvider, deleteNode, terminateMachine } from '../run/machine-step.ts'
 import { cordon, mayStillGoDown } from '../run/node-step.ts'
 import { type MachineAction, releaseNode } from '../state/action.ts'
-import { afterTerminations, isAlive, settledLedger, surgeOf } from '../state/ledger.ts'
+import { afterTerminations, isAlive, replacementRecordOf, settledLedger, surgeOf } from '../state/ledger.ts'
 import { isHeld, isStaying, oldMemberOf } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
 import { deadlineOf, differs, isServing, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
+import { awaitsReplacement, surgesByNode } from '../state/surge.ts'
+import { claimReplacements } from './claim-replacements.ts'
 import { belowSize, launchLimits, othersInGroup, supplyOf } from './new-machines.ts'
 
 export const REPLACEMENT: Course = {
   fate: 'Replaced',
   memberOf: oldMemberOf,
   supply: supplyOf,
-  before: [cordon, drainAndLabel, ...BEFORE_REMOVAL],
+  claim: claimReplacements,
+  before: [awaitOwnReplacement, cordon, drainAndLabel, ...BEFORE_REMOVAL],
   commit(facts, member, entry) {
     const step = hostsEtcd(facts) ? 'LeavingEtcd' : 'Terminating'
     if (member?.machine === undefined || entry.terminateRequestedAt === undefined)
@@ -68,14 +71,26 @@ export const REPLACEMENT: Course = {
   },
 }
 
+function awaitOwnReplacement(facts: RunFacts, { name }: ClusterNode, { suppliedAt }: BatchNode): NextStep | undefined {
+  if (facts.batch === undefined || !surgesByNode(facts)) return undefined
+  const { waitsByNode, failure } = supplyOf(facts, facts.batch)
+  const waits = waitsByNode?.get(name) ?? failure?.message
+  if (waits !== undefined) return { step: 'Provisioning', waits }
+  return suppliedAt ? undefined : { step: 'Provisioning', change: { suppliedAt: formatTimestamp(facts.now) } }
+}
+
 function pauses(facts: RunFacts, batch: Batch, views: readonly StepView[]): Problem[] {
   // A replacement that is still booting is treated as part of the batch, so that it and its terminated predecessor
-  // count as one unavailable node.
+  // count as one unavailable node. In a window, it takes the place of the predecessor that waits for it.
   const vacancies = batch.surge ? 0 : views.filter(({ member }) => !isAlive(member)).length
   const others = othersInGroup(facts, batch)
-  const booting = others.filter((member) => !isServing(member) && !differs(facts, member)).slice(0, vacancies)
+  const unready = others.filter((member) => !isServing(member) && !differs(facts, member))
+  const booting = surgesByNode(facts)
+    ? unready.filter((member) => awaitsReplacement(facts, replacementRecordOf(facts.observed, member)?.replaces ?? ''))
+    : unready.slice(0, vacancies)
+  const going = views.flatMap(({ entry, member }) => (awaitsReplacement(facts, entry.name) ? [] : (member ?? [])))
   return [
-    ...preflight(facts, [...views.flatMap(({ member }) => member ?? []), ...booting]),
+    ...preflight(facts, [...going, ...booting]),
     ...belowSize(facts, batch.group, others.length - booting.length + views.length),
   ]
 }

@@ -1,4 +1,5 @@
 /** Single decisions of a rotation. Whole runs are explored in test/integration/explore/rotation.test.ts. */
+
 import { describe, expect, test } from 'vitest'
 import { MINUTE, T0 } from '../../../../test/support/fixtures/builders.ts'
 import type { HeldOptions, MemberOptions } from '../../../../test/support/fixtures/node-builders.ts'
@@ -12,6 +13,7 @@ import {
   observedNodes,
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
+import { placementNode, placementPod, schedulingFacts } from '../../../../test/support/fixtures/placement.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { atOnce } from '../../../base/steps.ts'
@@ -164,10 +166,16 @@ describe('order', () => {
     )
   })
 
-  test('a batch holds one node with stateful pods', () => {
-    expect(order([old('w1', { stateful: true }), old('w2', { stateful: true }), old('w3')], { maxSurge: 3 })).toBe(
-      'w1+w3 w2',
-    )
+  test('a batch holds one node of each workload with volumes', () => {
+    const member = (owner: string, node: string) =>
+      placementPod(`${owner}-${node}`, node, { owner, ownerKind: 'StatefulSet', claim: `${owner}-${node}` })
+    const nodes = ['w1', 'w2', 'w3']
+    const scheduling = schedulingFacts({
+      nodes: nodes.map((name) => placementNode(name)),
+      pods: [member('db', 'w1'), member('db', 'w2'), member('queue', 'w3')],
+    })
+    const members = nodes.map((name) => old(name, { stateful: true }))
+    expect(order(members, { maxSurge: 3 }, { over: { scheduling } })).toBe('w1+w3 w2')
   })
 
   test('a node with a long job goes later, and at the deadline at the latest', () => {

@@ -72,7 +72,7 @@ function resume({ lock, observed, now }: RunFacts): Step {
     batch: batch && {
       ...batch,
       startedAt: formatTimestamp(now),
-      nodes: batch.nodes.map(({ startedAt: _old, ...entry }) => entry),
+      nodes: batch.nodes.map(({ startedAt: _old, soakSeconds: _spent, ...entry }) => entry),
     },
   })
   const message = 'the freeze was deleted: resuming with fresh timeouts'

@@ -1,11 +1,13 @@
 /** Defines what a kind of operation has to say about a node's turn. The loop in `plan-batch.ts` does everything else. */
 
 import type { Batch, BatchNode } from '../../../api/v1alpha1/batch-status.ts'
+import type { BatchSelection } from '../batches/pick-batch.ts'
 import type { ClusterNode } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import type { Ledger } from '../state/ledger.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import type { Step } from '../state/step.ts'
 import type { NextStep, StepView } from '../state/step-view.ts'
 
 /** Returns the node's next step in this stage, or undefined once the stage is finished. */
@@ -31,8 +33,10 @@ export interface Course {
   readonly together?: boolean
   /** Returns the problems that hold every node before its point of no return. By default, these are the preflight checks. */
   readonly pauses?: (facts: RunFacts, batch: Batch, views: readonly StepView[]) => Problem[]
-  /** Plans the new machines that the batch needs. Finished nodes stay in such a batch until it closes. */
+  /** Plans the new machines that the batch needs. */
   readonly supply?: (facts: RunFacts, batch: Batch) => Supply
+  /** Returns the write with which these nodes join a window. By default, it only adds their entries. */
+  readonly claim?: (facts: RunFacts, pick: BatchSelection) => Step
   /** Returns the record of outstanding replacements and surges to store when the batch closes. */
   readonly close?: (facts: RunFacts, views: readonly StepView[]) => Ledger
 }

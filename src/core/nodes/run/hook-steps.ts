@@ -190,7 +190,20 @@ export const tasksOf = (
   facts: RunFacts,
   when: Hook['when'],
   { name, group }: Pick<ClusterNode, 'name' | 'group'>,
-): Task[] => hooksFor(facts, when, group).map((hook) => hookTask(facts, hook, name))
+): Task[] =>
+  hooksFor(facts, when, group).map((hook) =>
+    hookTask(facts, hook, name, when === 'AfterNode' ? turnAfter(facts) : undefined),
+  )
+
+/** An AfterNode hook that begins inside a window already has the key that it has after the window, so that it runs only once. */
+const turnAfter = (facts: RunFacts): string =>
+  facts.batch?.window ? `${facts.lock.uid}/${(facts.lock.batches ?? 0) + 1}/true` : turnOf(facts)
+
+/** Returns the progress of the AfterNode hooks of the nodes that have left the running window. `next` is absent once they have passed. */
+export const hooksAfterTurns = (facts: RunFacts): { name: string; next: TaskProgress | undefined }[] =>
+  (facts.batch?.window && facts.lock.outcome === undefined ? (facts.lock.afterNode ?? []) : [])
+    .filter(({ name }) => !facts.entries.has(name))
+    .map((node) => ({ name: node.name, next: nextTask(facts, tasksOf(facts, 'AfterNode', node)) }))
 
 /** Returns the next step of the node's image pulls and BeforeDrain hooks, or undefined once the node may be cordoned. */
 export function beforeCordon(facts: RunFacts, member: ClusterNode): NextStep | undefined {

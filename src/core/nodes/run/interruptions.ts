@@ -19,6 +19,7 @@ import { missedWindow } from '../schedule/gate.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { unplannedOutage } from '../state/command.ts'
 import { notInService } from '../state/ledger.ts'
+import { isGoingDown, isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
 import { differs, isServing, type RunFacts } from '../state/run-facts.ts'
 import { describeHold } from '../state/step.ts'
@@ -66,7 +67,8 @@ const INTERRUPTIONS = [
   row(longJob, 'Postpone', 'Postpone', 'Defer', 'Withdraw'),
   row(onlyCopy, 'Ignore', 'Postpone', 'Defer', 'Fail'),
   row(blockedBeforeOthers, 'Postpone', 'Postpone', 'Defer', 'Ignore'),
-  row(windowClosed, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
+  row(lacksRoom, 'Postpone', 'Postpone', 'Withdraw', 'Ignore'),
+  row(maintenanceWindowClosed, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
   row(anotherNodeDied, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
   row(deadNodeRecovered, 'Ignore', 'Ignore', 'Withdraw', 'Ignore'),
   row(mustYield, 'Fail', 'Fail', 'Withdraw', 'Fail'),
@@ -93,7 +95,7 @@ export function interrupted(situation: Situation, view: StepView): StepView | un
 
 function react(
   { facts, pause }: Situation,
-  { entry, member }: StepView,
+  { entry, member, step }: StepView,
   reaction: Exclude<Reaction, 'Ignore' | 'Pause'>,
   { reason, message }: Problem,
 ): NextStep | false {
@@ -105,7 +107,9 @@ function react(
     case 'Postpone':
       return isInTime && !isRepeat(facts, member ? [member] : []) && withdrawal
     case 'Defer':
-      return !(facts.batch?.surge && pause[0]?.reason === NodeReason.Provisioning) && withdrawal
+      return (
+        !(facts.batch?.surge && (step === 'Provisioning' || pause[0]?.reason === NodeReason.Provisioning)) && withdrawal
+      )
     case 'Skip':
       return isInTime && skipStep(message)
     case 'Fail':
@@ -185,12 +189,37 @@ function blockedBeforeOthers({ facts }: Situation, { member }: StepView) {
   const message = 'its drain is blocked, and other nodes can go first'
   const draining = nodesToDrain(facts)
   if (draining[0] !== member || !draining.every((one) => isBlocked(facts, one))) return message
-  const undrainable = undrainableNodes(facts)
-  const candidates = workOf(facts).queue.flatMap((stage) => (stage.group.name === member.group ? stage.candidates : []))
-  return candidates.some(({ name }) => !facts.entries.has(name) && !undrainable.has(name)) && message
+  return couldOthersGo(facts, member) && message
 }
 
-function windowClosed({ facts }: Situation) {
+function couldOthersGo(facts: RunFacts, member: ClusterNode): boolean {
+  const undrainable = undrainableNodes(facts)
+  const candidates = workOf(facts).queue.flatMap((stage) => (stage.group.name === member.group ? stage.candidates : []))
+  return candidates.some(({ name }) => !facts.entries.has(name) && !undrainable.has(name))
+}
+
+/**
+ * Detects the latest node that still has pods to move while the batch is paused for lack of room. Nodes give way one at a
+ * time. One that is alone does so only once, because the room may be misjudged again before each of its turns.
+ */
+function lacksRoom({ facts, views, pause }: Situation, view: StepView) {
+  const { entry, member } = view
+  if (member === undefined || facts.batch?.surge || !pause.some(({ reason }) => reason === NodeReason.NoRoom))
+    return false
+  const latest = views.findLast(
+    (one) => one.beforeStop && !isGoingDown(one.entry) && one.member?.drain?.outcome !== 'Drained',
+  )
+  if (view !== latest || views.some((one) => isStaying(one.entry) && !one.settled)) return false
+  if (facts.profile.fate !== 'Removed' && views.some((one) => one !== view && !isStaying(one.entry)))
+    return 'the nodes in progress have no room together'
+  return (
+    !facts.lock.withdrawn?.includes(entry.name) &&
+    couldOthersGo(facts, member) &&
+    'its pods have no room, and other nodes can go first'
+  )
+}
+
+function maintenanceWindowClosed({ facts }: Situation) {
   return missedWindow(facts) && 'the maintenance window is closed'
 }
 
@@ -209,7 +238,7 @@ function deadNodeRecovered({ facts }: Situation, { entry, member }: StepView) {
   return isSound && !entry.surplus && !facts.batch?.surge && 'it is in service and up to date again'
 }
 
-function mustYield({ facts }: Situation) {
+export function mustYield({ facts }: Pick<Situation, 'facts'>) {
   return reasonToYield(facts.observed) ?? unplannedOutage(facts.observed) ?? growingPool(facts)
 }
 

@@ -23,11 +23,12 @@ import { finalGaps } from '../gaps/report-gaps.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
-import { hasMachine, momentOf, type RunFacts } from '../state/run-facts.ts'
+import { hasMachine, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes } from '../state/suspect.ts'
 import { scaleCounts } from '../targets/scale-progress.ts'
+import { estimateOf } from './turns.ts'
 
 export const isUnfinished = ({ step }: OperationNode): boolean => step === 'Failed' || step === 'Skipped'
 
@@ -59,7 +60,7 @@ function progressOf({ operation, step, now, facts }: StatusInput): NodeOperation
   return omitUndefined({
     observedGeneration: operation.metadata.generation ?? before.observedGeneration,
     phase,
-    ...(facts === undefined ? unheld(before) : held(facts, before, ended)),
+    ...(facts === undefined ? unheld(before) : held(facts, before, phase)),
     finishedAt: ended ? (before.finishedAt ?? formatTimestamp(now)) : undefined,
     nodes: nodes.length === 0 ? undefined : nodes,
     message: fitStatus(step.message),
@@ -83,12 +84,12 @@ const forcedPodsOf = (facts: RunFacts | undefined, before: NodeOperationStatus):
 const activePhase = (facts: RunFacts | undefined): OperationPhase =>
   facts === undefined ? OperationPhase.Pending : OperationPhase.Running
 
-type Progress = Pick<NodeOperationStatus, 'state' | 'startedAt' | 'counts' | 'eta'>
+type Progress = Pick<NodeOperationStatus, 'state' | 'startedAt' | 'counts' | 'eta' | 'secondsLeft'>
 
 const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress =>
   omitUndefined({ state, startedAt, counts })
 
-function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Progress {
+function held(facts: RunFacts, before: NodeOperationStatus, phase: OperationPhase): Progress {
   // The previous counts are kept while nodes or machines cannot be read, because those nodes would drop out of the counts.
   const { machinesKnown, nodesKnown } = facts.observed
   if (before.counts !== undefined && facts.profile.rollsGroups && !(machinesKnown && nodesKnown)) return unheld(before)
@@ -97,7 +98,7 @@ function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Pro
     state: stateOf(facts.observed.cluster),
     startedAt: facts.lock.startedAt,
     counts,
-    eta: ended ? undefined : etaOf(facts, counts),
+    ...estimate(facts, phase),
   })
 }
 
@@ -148,14 +149,13 @@ function countsOfDestroy({ observed }: RunFacts, before: OperationCounts | undef
   return { total, done: total - left.length, outOfDate: left.length, inFlight, failed: 0, skipped: 0 }
 }
 
-/**
- * Estimates the end of the operation from its finished batches. The estimate does not depend on the current time, so an
- * idle reconcile writes nothing.
- */
-function etaOf({ lock }: RunFacts, { done, outOfDate }: OperationCounts): string | undefined {
-  if (done === 0 || lock.lastBatchAt === undefined) return undefined
-  const last = momentOf(lock.lastBatchAt, 0)
-  return formatTimestamp(last + ((last - momentOf(lock.startedAt, last)) / done) * outOfDate)
+/** A frozen operation has no end yet, so it says how long the rest will take. */
+function estimate(facts: RunFacts, phase: OperationPhase): Pick<Progress, 'eta' | 'secondsLeft'> {
+  const { since, leftMs } = (!ENDS.has(phase) && estimateOf(facts)) || {}
+  if (since === undefined || leftMs === undefined) return {}
+  return phase === OperationPhase.Frozen
+    ? { secondsLeft: Math.round(leftMs / 1000) }
+    : { eta: formatTimestamp(since + leftMs) }
 }
 
 function conditionsOf(

@@ -4,7 +4,8 @@
  * 1. It derives each node's next step from the operation's course (`course.ts`).
  * 2. It applies the first interruption (`interruptions.ts`), the node's deadline, and a pause.
  * 3. It stores what has changed, in a write of its own (`store-batch.ts`).
- * 4. If nothing has changed, it returns the actions that `maxUnavailable` allows.
+ * 4. If a place of a window is free, it lets the next nodes begin (`slide-window.ts`).
+ * 5. Otherwise it returns the actions that `maxUnavailable` allows.
  *
  * Interruptions and pauses never hold back a node that is past its point of no return.
  */
@@ -30,7 +31,8 @@ import type { Course, Supply } from './course.ts'
 import { interrupted, interruptingPauses } from './interruptions.ts'
 import { recordLostCordons, withCordon } from './lost-cordons.ts'
 import { withRefusal } from './refused-writes.ts'
-import { type Pass, storeBatch } from './store-batch.ts'
+import { reopenFinishedNodes, slideWindow } from './slide-window.ts'
+import { keepsFinishedNodes, type Pass, storeBatch } from './store-batch.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, course: Course): Step {
   const supply = course.supply?.(facts, batch) ?? { actions: [] }
@@ -42,7 +44,9 @@ export function planBatch(facts: RunFacts, batch: Batch, course: Course): Step {
     return next ?? held(withCause(withDeadline(facts, course, view, pause), pauses, view), pause, supply)
   })
   const pass: Pass = { facts, batch, course, supply, pause, views }
-  return recordLostCordons(facts, views) ?? store(pass) ?? act({ ...pass, views: withinBudget(facts, views) })
+  return (
+    recordLostCordons(facts, views) ?? store(pass) ?? slide(pass) ?? act({ ...pass, views: withinBudget(facts, views) })
+  )
 }
 
 const membersOf = (views: readonly StepView[]): ClusterNode[] => views.flatMap(({ member }) => member ?? [])
@@ -79,10 +83,12 @@ function firstOpenStage(
 }
 
 function pausesOf({ facts, batch, course, supply, views }: Omit<Pass, 'pause'>): Problem[] {
-  if (batch.surge && supply.waits !== undefined) return [{ reason: NodeReason.Provisioning, message: supply.waits }]
+  if (batch.surge && !batch.window && supply.waits !== undefined)
+    return [{ reason: NodeReason.Provisioning, message: supply.waits }]
   return [
     ...interruptingPauses({ facts, course, views, pause: [] }),
-    ...(course.pauses?.(facts, batch, views) ?? preflight(facts, membersOf(views))),
+    ...(course.pauses?.(facts, batch, views) ??
+      preflight(facts, membersOf(views.filter(({ settled, entry }) => !settled || entry.failed)))),
   ]
 }
 
@@ -145,13 +151,18 @@ function store(pass: Pass): Step | undefined {
   return write && { ...shown(pass), ...write, notes: [...notesOf(pass), ...write.notes] }
 }
 
+function slide(pass: Pass): Step | undefined {
+  const step = slideWindow(pass)
+  return step && { ...step, ...shown(pass) }
+}
+
 function act(pass: Pass): Step {
   const { facts, views, supply } = pass
   const intent = store({ ...pass, views: views.map((view) => withStopIntent(facts, view)) })
   if (intent !== undefined) return intent
   return {
     ...shown(pass),
-    actions: [...views.flatMap(({ action }) => action ?? []), ...supply.actions],
+    actions: [...views.flatMap(({ action }) => action ?? []), ...supply.actions, ...reopenFinishedNodes(facts)],
     notes: [
       ...notesOf(pass),
       ...views.flatMap(returnedPodsNote),
@@ -162,18 +173,23 @@ function act(pass: Pass): Step {
   }
 }
 
-const notesOf = ({ views, course, pause }: Pass): Note[] => [
-  ...pause
+const notesOf = (pass: Pass): Note[] => [
+  ...pass.pause
     .filter(({ reason }) => reason !== NodeReason.Provisioning)
     .map(({ reason, message }) => note(reason, describeHold('Paused', message), 'Warning')),
   // A finished node that stays in its batch would otherwise be announced in every reconcile.
-  ...views.filter(({ done }) => !(done && course.supply)).flatMap(noteOf),
+  ...pass.views.filter(({ done }) => !(done && keepsFinishedNodes(pass))).flatMap(noteOf),
 ]
 
-function shown({ views, pause, supply }: Pass): Step {
+function shown({ batch, views, pause, supply }: Pass): Step {
   const nodes = views.filter(({ gone }) => !gone).map(nodeOf)
   const [first] = pause
-  if (first === undefined) return { reason: NodeReason.BatchClaimed, message: supply.waits ?? summary(views), nodes }
+  if (first === undefined)
+    return {
+      reason: NodeReason.BatchClaimed,
+      message: (views.length > 1 && batch.window ? undefined : supply.waits) ?? summary(views),
+      nodes,
+    }
   if (first.reason === NodeReason.Provisioning) return { ...first, nodes }
   return {
     ...holding('Paused', allOf(pause)),

@@ -9,7 +9,7 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeSettings } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -24,6 +24,7 @@ import { pendingProblem, strandedProblem } from '../availability/recovery.ts'
 import { type BatchSelection, bootIdOf, pickBatch, type Work, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import { failingCheck, isRepeat, signalProblems } from '../batches/signals.ts'
+import { windowFor } from '../batches/window.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
 import { hasDisruptedService, tooManyDead } from '../limits/repair.ts'
 import { reasonToYield } from '../limits/rival-operation.ts'
@@ -162,7 +163,7 @@ export const finalSoak = (facts: RunFacts): Step | undefined =>
   )
 
 /** Returns a node to the load balancers once its own checks have passed. */
-function readmitCheckedNodes(facts: RunFacts): Step | undefined {
+export function readmitCheckedNodes(facts: RunFacts): Step | undefined {
   const actions = returnedNodes(facts).flatMap((watched) => {
     const node = facts.byName.get(watched.name)?.node
     const hasPassed = node !== undefined && awaitsNodeChecks(node) && openNodeChecks(facts, watched).length === 0
@@ -262,8 +263,25 @@ function baking(facts: RunFacts): Problem[] {
 export const spent = ({ members, message }: BatchSelection): Problem[] =>
   members.length > 0 ? [] : [{ reason: NodeReason.BudgetSpent, message }]
 
+/** Returns the batch that begins with these entries, or the running one after they have joined it. */
+export function batchWith(facts: RunFacts, { group, members, rank }: BatchSelection, nodes: BatchNode[]): Batch {
+  const startedAt = formatTimestamp(facts.now)
+  if (facts.batch?.window === undefined)
+    return omitUndefined<Batch>({ startedAt, group: group.name, nodes, window: windowFor(facts, members, rank) })
+  // The time of past soaks moves to the nodes that have waited for them, so that it does not extend the new deadlines.
+  const { soakSeconds = 0, window, ...batch } = facts.batch
+  const earlier = batch.nodes.map((entry) =>
+    soakSeconds === 0 ? entry : { ...entry, soakSeconds: (entry.soakSeconds ?? 0) + soakSeconds },
+  )
+  return {
+    ...batch,
+    window: { ...window, joined: window.joined + nodes.length },
+    nodes: [...earlier, ...nodes.map((entry) => ({ ...entry, startedAt }))],
+  }
+}
+
 export function claim(facts: RunFacts, pick: BatchSelection): Step {
-  const batch = { startedAt: formatTimestamp(facts.now), group: pick.group.name, nodes: pick.members.map(entryOf) }
+  const batch = batchWith(facts, pick, pick.members.map(entryOf))
   return {
     actions: [setLock(facts.observed.cluster, { ...beforeBatch(facts, pick.members), batch })],
     notes: [

@@ -2,7 +2,7 @@
 
 import { byCause } from '../../../api/causes.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { type Batch, MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
+import { type Batch, type BatchNode, MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
 import type { ManagedClusterStatus, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -11,13 +11,16 @@ import { withChanged } from '../availability/proof/soak-record.ts'
 import { notRestartedAfter } from '../limits/not-restarted.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import type { Ledger } from '../state/ledger.ts'
+import { isStaying } from '../state/node-progress.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { type Problem, storedAs } from '../state/problem.ts'
-import { deadlineOf, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
+import { deadlineOf, notDoneInTime, type RunFacts, turnStart } from '../state/run-facts.ts'
 import { note, type Step } from '../state/step.ts'
 import type { StepView } from '../state/step-view.ts'
+import { bounded } from '../state/stored-lists.ts'
 import { isStopping, withFailure } from './auto-freeze.ts'
 import type { Course, Supply } from './course.ts'
+import { turnsWith, withFinishedTurns } from './turns.ts'
 
 /** What one reconcile has found out about a batch. */
 export interface Pass {
@@ -34,12 +37,15 @@ type Write = Required<Pick<Step, 'actions' | 'notes'>>
 
 const hasLeft = ({ done, gone }: StepView): boolean => done === true || gone === true
 
+/** A batch that gets its new machines all together needs its finished nodes to count them. */
+export const keepsFinishedNodes = ({ course, batch }: Pass): boolean => course.supply !== undefined && !batch.window
+
 /** Returns undefined if there is nothing to write. */
 export function storeBatch(pass: Pass): Write | undefined {
-  const { facts, batch, course, views } = pass
+  const { facts, batch, views } = pass
   const failure = facts.profile.freezes && !isStopping(facts) ? failureOf(pass) : undefined
   if (failure === undefined && isOver(pass)) return close(pass)
-  const left = course.supply ? [] : views.filter(hasLeft)
+  const left = keepsFinishedNodes(pass) ? [] : views.filter(hasLeft)
   const retimed = withDrainClock(pass)
   if ((failure ?? retimed ?? left[0] ?? views.find(({ change }) => change)) === undefined) return undefined
   const lock = withProgress({ ...facts, lock: failure ? withFailure(facts, failure) : facts.lock }, left)
@@ -69,7 +75,7 @@ function failureOf({ facts, views, supply }: Pass): Problem | undefined {
  */
 function withDrainClock({ facts, batch, supply, pause }: Pass): Batch | undefined {
   const { paused, ...running } = batch
-  const isProvisioning = batch.surge && batch.drainStartedAt === undefined
+  const isProvisioning = batch.surge && !batch.window && batch.drainStartedAt === undefined
   if (pause.length > 0) return paused || isProvisioning ? undefined : { ...batch, paused: true }
   const isSupplied = supply.waits === undefined && supply.failure === undefined
   return paused || (isProvisioning && isSupplied)
@@ -77,13 +83,18 @@ function withDrainClock({ facts, batch, supply, pause }: Pass): Batch | undefine
     : undefined
 }
 
-const remaining = (batch: Batch, kept: readonly StepView[]): Batch => ({
-  ...batch,
-  nodes: kept.map(({ entry, change }) => ({ ...entry, ...change })),
-})
+/** Returns the batch with these nodes only. It then begins with the oldest one that is still in progress. */
+function remaining(batch: Batch, kept: readonly StepView[]): Batch {
+  const nodes = kept.map(({ entry, change }) => ({ ...entry, ...change }))
+  const { startedAt = batch.startedAt } = nodes.find((entry) => !isStaying(entry)) ?? {}
+  const withOwnStart = (entry: BatchNode): BatchNode =>
+    omitUndefined<BatchNode>({ ...entry, startedAt: (entry.startedAt ?? '') > startedAt ? entry.startedAt : undefined })
+  return { ...batch, startedAt, nodes: nodes.map(withOwnStart) }
+}
 
 /** Returns the operation's lock, updated with the nodes that leave the batch because they are done or were deleted. */
-function withProgress({ lock, profile }: RunFacts, left: readonly StepView[]): OperationLock {
+function withProgress(facts: RunFacts, left: readonly StepView[]): OperationLock {
+  const { lock, profile } = facts
   const done = left.filter((view) => view.done && !view.entry.surplus)
   const gone = left.filter((view) => view.gone)
   const withoutNode = profile.recordsRestarts ? done.filter(({ member }) => member?.node === undefined) : []
@@ -95,6 +106,12 @@ function withProgress({ lock, profile }: RunFacts, left: readonly StepView[]): O
       done.flatMap(({ member }) => member?.node?.name ?? []),
     ),
     done: (lock.done ?? 0) + done.length,
+    ...(facts.batch?.window &&
+      done.length > 0 &&
+      withFinishedTurns(
+        facts,
+        done.map(({ entry }) => entry),
+      )),
     gone: append(lock.gone, gone),
     restarted: append(lock.restarted, withoutNode),
   })
@@ -122,7 +139,8 @@ function close({ facts, batch, course, views }: Pass): Write {
     // The failed nodes stay in the batch, from which the cleanup in `release.ts` learns whether they ever went down.
     return { actions: [write(facts, { ...lock, batch: remaining(batch, kept), outcome })], notes: [] }
   }
-  const finished = withoutBatch(lock, kept, facts.now)
+  const turns = batch.window ? lock.turns : turnsWith(facts, [turnStart(facts)])
+  const finished = withoutBatch(omitUndefined({ ...lock, turns }), kept, facts.now)
   const message = `batch ${finished.batches} is over: ${plural(finished.done ?? 0, 'node of the run is', 'nodes of the run are')} done`
   return {
     actions: [write(facts, finished, course.close?.(facts, views))],
@@ -151,11 +169,13 @@ function withoutBatch(
       why === undefined || goesAgain ? [] : { name, message: why.slice(0, MAX_SKIP_MESSAGE) },
     ),
   ]
+  const withdrawn = views.flatMap(({ entry }) => (entry.withdrawn ? entry.name : []))
   const message = `${skipped.length} nodes were skipped, more than ${MAX_BATCH} are not remembered`
   return omitUndefined<OperationLock>({
     ...lock,
     batches: (lock.batches ?? 0) + 1,
     lastBatchAt: formatTimestamp(now),
+    withdrawn: bounded([...new Set([...(lock.withdrawn ?? []), ...withdrawn])], MAX_BATCH),
     skipped: skipped.length === 0 ? undefined : skipped.slice(0, MAX_BATCH),
     outcome: skipped.length > MAX_BATCH ? { phase: 'Failed', reason: NodeReason.TooManySkipped, message } : undefined,
   })

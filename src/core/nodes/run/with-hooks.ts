@@ -29,13 +29,14 @@ import { fail, fitStatus } from '../state/outcome.ts'
 import { howToAccept } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { note, report, type Step } from '../state/step.ts'
+import { instead, note, report, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { withFailure } from './auto-freeze.ts'
 import {
   canRunJobs,
   checkTasks,
+  hooksAfterTurns,
   hooksFor,
   hookTask,
   nextTask,
@@ -55,7 +56,7 @@ export function withHooks(facts: RunFacts, planned: Step): Step {
     afterBatch(facts, planned) ??
     retryFailed(facts, planned) ??
     owe(facts, planned) ??
-    awaitingJobs(facts, planned)
+    awaitingJobs(facts, afterTurns(facts, planned))
   const { actions = [], wakeAt = [] } = step
   const due = actions.flatMap((action) => dueFor(facts, action))
   const waits = step.reason === NodeReason.RunningHook || actions.some((action) => !due.includes(action))
@@ -151,6 +152,21 @@ function afterBatch(facts: RunFacts, planned: Step): Step | undefined {
   // The steps of a freeze go first, so that the freeze and its alert do not wait for hooks.
   if (planned.actions?.length) return planned
   return { ...planned, actions: step.actions ?? [], wakeAt: [facts.now + JOB_POLL_MS] }
+}
+
+/** Runs the AfterNode hooks of the nodes that have left a window. A failure closes the window, and is stored after it. */
+function afterTurns(facts: RunFacts, planned: Step): Step {
+  const { actions = [] } = planned
+  const hooks =
+    owedHooks(facts).length > 0 || actions.some(({ kind }) => kind === 'SetCluster') ? [] : hooksAfterTurns(facts)
+  const passed = hooks.flatMap(({ name, next }) => (next === undefined ? name : []))
+  const afterNode = bounded((facts.lock.afterNode ?? []).filter(({ name }) => !passed.includes(name)))
+  if (passed.length > 0)
+    return instead(planned, [setLock(facts.observed.cluster, omitUndefined({ ...facts.lock, afterNode }))])
+  return {
+    ...planned,
+    actions: [...actions, ...hooks.flatMap(({ next }) => (next && 'action' in next ? next.action : []))],
+  }
 }
 
 interface NodeTasks {

@@ -19,11 +19,12 @@ const LIFETIMES = {
   ...lasting('Proof', 'proven', 'soakingPod', 'soakUntil', 'soakCovers', 'trialSince', 'triedUntil', 'isUnchecked'),
   ...lasting('Proof', 'serviceSoak', 'serviceFailures', 'serviceProven'),
   ...lasting('Targets', 'changed', 'failingSince', 'suspicion'),
-  ...lasting('Attempt', 'skipped', 'retriedSkipped'),
+  ...lasting('Attempt', 'skipped', 'retriedSkipped', 'withdrawn'),
   ...lasting('Operation', 'name', 'uid', 'type', 'startedAt', 'from', 'entered', 'wanted', 'scale', 'batch'),
   ...lasting('Operation', 'resumes', 'lastBatchAt', 'batches', 'repairs', 'done', 'restarted', 'gone', 'afterNode'),
   ...lasting('Operation', 'watched', 'recoveriesAt', 'noNodeCame', 'openBudgets', 'neededLabels', 'preempted'),
   ...lasting('Operation', 'gaps', 'interrupted', 'hostFolders', 'forcedPods', 'unstoppedDaemons', 'lostCordons'),
+  ...lasting('Operation', 'finished', 'turns'),
   ...lasting('Run', 'daemons', 'workloads', 'evicted'),
 } satisfies Record<keyof OperationLock, Lifetime>
 

@@ -1,7 +1,8 @@
 /** Reads a NodeOperation's own metadata and status: whether it has ended, is automatic, or was refused. */
+
 import type { RemedySubject } from '../../../api/remedy.ts'
 import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
-import { Label } from '../../../api/v1alpha1/labels.ts'
+import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -47,3 +48,6 @@ export const remedySubjectOf = (operation: NodeOperation): RemedySubject => ({
   cancelRequested: operation.spec.cancel,
   result: operation.status?.result,
 })
+
+export const isThroughCloudStack = ({ metadata }: NodeOperation): boolean =>
+  metadata.annotations?.[Annotation.requestedThrough] === 'cloudstack'

@@ -36,6 +36,8 @@ export interface Profile {
   readonly drainsPlainly: boolean
   /** Whether the cluster may have storage operators that relax a PodDisruptionBudget once they see a restart's drain. */
   readonly budgetsMayOpen: boolean
+  /** Whether a node may begin while others are in progress (`batches/window.ts`). */
+  readonly slides: boolean
   /** The words of messages: what has happened to a finished node, and what a node is called that must take the pods. */
   readonly words: { readonly done: string; readonly target: string }
 }
@@ -52,6 +54,7 @@ const UPDATE: Profile = {
   leavesNoPod: false,
   drainsPlainly: false,
   budgetsMayOpen: true,
+  slides: true,
   words: { done: 'updated', target: 'changed node' },
 }
 
@@ -61,6 +64,8 @@ const MAINTAIN: Profile = {
   recordsRestarts: true,
   words: { done: 'maintained', target: 'changed node' },
 }
+
+const DRILL: Profile = { ...MAINTAIN, budgetsMayOpen: false, slides: false }
 
 const RETIRE: Profile = {
   ...MAINTAIN,
@@ -74,7 +79,7 @@ const RETIRE: Profile = {
 const PROFILES: Readonly<Record<Way, Profile>> = {
   Update: UPDATE,
   Restart: { ...UPDATE, recordsRestarts: true, words: { done: 'restarted', target: 'changed node' } },
-  Upgrade: { ...UPDATE, rollsGroups: false, changesVersion: true },
+  Upgrade: { ...UPDATE, rollsGroups: false, changesVersion: true, slides: false },
   Rotate: {
     ...UPDATE,
     fate: 'Replaced',
@@ -89,12 +94,13 @@ const PROFILES: Readonly<Record<Way, Profile>> = {
     fate: 'Removed',
     endedBy: 'Provider',
     rollsGroups: false,
+    slides: false,
     words: { done: 'removed', target: 'staying node' },
   },
   Power: { ...UPDATE, rollsGroups: false },
   Maintain: MAINTAIN,
-  CarefulDrill: { ...MAINTAIN, budgetsMayOpen: false },
-  PlainDrill: { ...MAINTAIN, budgetsMayOpen: false, drainsPlainly: true },
+  CarefulDrill: DRILL,
+  PlainDrill: { ...DRILL, drainsPlainly: true },
   Empty: { ...RETIRE, endedBy: 'Nobody' },
   Retire: RETIRE,
   RetireAndReplace: { ...RETIRE, fate: 'Replaced', words: { done: 'retired', target: 'new node' } },

@@ -215,18 +215,24 @@ export const autoscalerWaitMs = ({ batch, now }: RunFacts): number =>
   Math.min(AUTOSCALER_PATIENCE_MS, now - momentOf(batch?.awaitsNodeSince, now))
 
 /** Returns when the node's turn began. Without a node, it returns when its batch began. */
-const turnStart = ({ batch, entries, now }: RunFacts, node = ''): number =>
+export const turnStart = ({ batch, entries, now }: RunFacts, node = ''): number =>
   momentOf(entries.get(node)?.startedAt ?? batch?.startedAt, now)
+
+const isOfStart = ({ startedAt }: BatchNode): boolean => startedAt === undefined
 
 /**
  * Returns when the node's turn times out: `nodeTimeout` after its start, plus the time for commands, soaks, an autoscaler
  * and DaemonSet pods that stop. The operation's own `drainTimeout` is added too once the drain can begin, because a long
- * one could otherwise never expire. Without a node, it returns the deadline of the nodes with which the batch began.
+ * one could otherwise never expire. Without a node, it returns the deadline of the oldest node in progress.
  */
-export function deadlineOf(facts: RunFacts, node?: string): number {
+export function deadlineOf(facts: RunFacts, node = facts.batch?.nodes.find(isOfStart)?.name): number {
   const { surge, drainStartedAt, soakSeconds = 0 } = facts.batch ?? {}
   const start = turnStart(facts, node)
-  const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
+  const entry = facts.entries.get(node ?? '')
+  const drainTimeout =
+    surge && (entry?.suppliedAt ?? drainStartedAt) === undefined
+      ? undefined
+      : facts.observed.operation.spec.drainTimeout
   const commandMs = facts.profile.driver === 'CommandLine' ? commandTimeMs(facts.observed, start, facts.now) : 0
   // A trial that stays undecided is given up after `nodeTimeout`, and the batch then still needs time to finish.
   const trialMs = Math.min(facts.now - momentOf(facts.lock.trialSince, facts.now), nodeTimeoutMs(facts))
@@ -238,7 +244,7 @@ export function deadlineOf(facts: RunFacts, node?: string): number {
     daemonsMs +
     trialMs +
     autoscalerWaitMs(facts) +
-    soakSeconds * 1000 +
+    (soakSeconds + (entry?.soakSeconds ?? 0)) * 1000 +
     (parseDuration(drainTimeout ?? '') ?? 0)
   )
 }
@@ -269,7 +275,8 @@ export const notDoneInTime = (
 export function drainStart(facts: RunFacts, node?: string): number {
   const { batch, now, observed } = facts
   const hooksEnded = [...(observed.hookJobs?.values() ?? [])].map(({ endedAt = 0 }) => Math.min(endedAt, now))
-  return Math.max(turnStart(facts, node), momentOf(batch?.drainStartedAt, 0), ...hooksEnded)
+  const restarts = [batch?.drainStartedAt, facts.entries.get(node ?? '')?.suppliedAt].map((at) => momentOf(at, 0))
+  return Math.max(turnStart(facts, node), ...restarts, ...hooksEnded)
 }
 
 /** Returns true if the operation's drains delete the remaining pods at their deadline. */

@@ -16,7 +16,10 @@ export interface NextStep {
   /** Whether the step is waiting for the user's pods. `waits` then also appears in the operation's own message. */
   readonly forPods?: boolean
   /** The fields to store in the node's batch entry before anything else is done. */
-  readonly change?: Omit<BatchNode, 'name' | 'startedAt' | 'bootId' | 'machineId' | 'before' | 'surplus'>
+  readonly change?: Omit<
+    BatchNode,
+    'name' | 'startedAt' | 'soakSeconds' | 'bootId' | 'machineId' | 'before' | 'surplus'
+  >
   readonly done?: true
   /** Whether both the Node and its machine have been deleted. */
   readonly gone?: true

@@ -25,3 +25,10 @@ export const surges = (facts: RunFacts, members: readonly ClusterNode[]): boolea
  * or its replacement has already joined, because the end of the batch then adds no room.
  */
 export const letsPodsWait = ({ profile, batch }: RunFacts): boolean => profile.fate !== 'Removed' && !batch?.surge
+
+/** Returns true if each node of the batch waits only for its own replacement, and not for those of the others. */
+export const surgesByNode = ({ batch }: RunFacts): boolean => batch?.surge === true && batch.window !== undefined
+
+/** Returns true for a node of such a batch whose replacement has not gone into service yet. */
+export const awaitsReplacement = (facts: RunFacts, name: string): boolean =>
+  surgesByNode(facts) && facts.entries.has(name) && facts.entries.get(name)?.suppliedAt === undefined

@@ -16,7 +16,7 @@ import { hasMembers } from '../members.ts'
 import { findWorkload, isEndpoint, leavingNodes, leavingWorkloads, nodeNameOf } from '../workloads.ts'
 import { hasPodsNeedingBatch, nodesOfProof } from './proof.ts'
 import { testedTargets } from './targets.ts'
-import { closedProblem, lastBatchOf, returnedNodes } from './watched-nodes.ts'
+import { closedProblem, lastBatchOf, lastFinished, returnedNodes } from './watched-nodes.ts'
 
 const READING_LASTS_MS = 5_000
 
@@ -53,7 +53,7 @@ export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
   const returned = returnedNodes(facts)
   // The replacements of a running batch join before its drain, and must not take the place of the previous batch's.
   const earlier = returned.filter(({ claimedAt }) => claimedAt < (facts.batch?.startedAt ?? ''))
-  const lastBatch = [...lastBatchOf(returned), ...lastBatchOf(earlier)]
+  const lastBatch = [...lastFinished(facts), ...lastBatchOf(earlier)]
   // A node that has fallen silent stays in doubt, also if the pod for which it was read has been deleted since.
   const silent = [...(facts.observed.leases?.keys() ?? [])].filter((name) => isSilent(facts, name))
   const names = [

@@ -46,7 +46,8 @@ export const movedPodsOnTargets = (
     .filter((pod) => targetNodes(facts).has(nodeNameOf(pod)) && isLive(pod) && isNewOnItsNode(facts, pod))
     .filter((pod) => needsNewPlace(pod) && workloadOfPod(facts, pod) !== undefined)
 
-const hasServiceSoak = (facts: RunFacts): boolean => serviceChecks(facts).length > 0 && facts.spec.pace.canary !== 'Off'
+export const hasServiceSoak = (facts: RunFacts): boolean =>
+  serviceChecks(facts).length > 0 && facts.spec.pace.canary !== 'Off'
 
 function dueStage(facts: RunFacts): ServiceSoak['stage'] | undefined {
   const { serviceProven, soakingPod, batches = 0 } = facts.lock

@@ -66,6 +66,16 @@ export const returnedNodes = memoize((facts: RunFacts): WatchedNode[] =>
 export const lastBatchOf = (nodes: readonly WatchedNode[]): WatchedNode[] =>
   nodes.filter(({ claimedAt }) => claimedAt === nodes.at(-1)?.claimedAt)
 
+/** Returns the changed nodes of the last batch, and those that have left a window last. */
+export function lastFinished(facts: RunFacts): WatchedNode[] {
+  const returned = returnedNodes(facts)
+  const ofWindow = new Set(facts.lock.finished?.map(({ name }) => name))
+  // New nodes have other names than the nodes that they replace, so as many of the latest are taken.
+  const isRecent = ({ name }: WatchedNode, at: number): boolean =>
+    facts.profile.fate === 'Returns' ? ofWindow.has(name) : at >= returned.length - ofWindow.size
+  return [...new Set([...lastBatchOf(returned), ...returned.filter(isRecent)])]
+}
+
 /**
  * Returns the changed nodes that repel pods with a new taint or condition. A node that was verified once counts only
  * until the change is proven, because somebody else may taint it later.
@@ -124,11 +134,13 @@ export const isUnsettled = (member: ClusterNode): boolean => isOutOfService(memb
 function stillWatched(facts: RunFacts, stored: readonly WatchedNode[]): WatchedNode[] {
   const returned = returnedNodes(facts)
   const sound = new Set(returned.filter((one) => one.verified || isSound(facts, one)))
-  const recent = new Set([...lastBatchOf(returned), ...(lacksProof(facts) ? returned.slice(-MAX_EARLIER_NODES) : [])])
+  const recent = new Set([...lastFinished(facts), ...(lacksProof(facts) ? returned.slice(-MAX_EARLIER_NODES) : [])])
   return stored.flatMap((one) => {
     if (sound.has(one)) return recent.has(one) ? { ...one, verified: true } : []
     const member = facts.byName.get(one.name)
-    return returned.includes(one) || (member !== undefined && isUnsettled(member)) ? one : []
+    return returned.includes(one) || facts.entries.has(one.name) || (member !== undefined && isUnsettled(member))
+      ? one
+      : []
   })
 }
 

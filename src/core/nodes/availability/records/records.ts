@@ -219,11 +219,13 @@ function movedClaims(facts: RunFacts, { surge, movedClaims: stored = [] }: Batch
  * small in a large cluster.
  */
 export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): OperationLock {
-  const { trialSince: _givenUp, evicted, workloads, repairs, ...lock } = after(facts.lock, 'Wait')
+  const { trialSince, evicted, workloads, repairs, ...lock } = after(facts.lock, 'Wait')
   return omitUndefined<OperationLock>({
     ...lock,
-    evicted: evicted?.slice(-MAX_RECORDED),
-    workloads: workloads?.slice(-MAX_RECORDED),
+    // A trial that an earlier batch has given up does not hold the next one. A window keeps its records while it is open.
+    trialSince: facts.batch && trialSince,
+    evicted: evicted?.slice(facts.batch ? 0 : -MAX_RECORDED),
+    workloads: workloads?.slice(facts.batch ? 0 : -MAX_RECORDED),
     openBudgets: bounded(openBudgetsWith(facts, members)),
     neededLabels: bounded(neededLabelsWith(facts, members)),
     watched: watchedWith(facts, members),

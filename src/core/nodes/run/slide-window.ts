@@ -1,0 +1,80 @@
+/** Lets the next nodes join a running batch that is a window. They pass the same checks as the first nodes of a batch. */
+
+import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
+import { heldProblem } from '../availability/blocking-pods.ts'
+import { closedBudgetProblem } from '../availability/closed-budgets.ts'
+import { automaticProblem, damageProblem } from '../availability/records/damage.ts'
+import { type BatchSelection, pickBatch, placesIn, workOf } from '../batches/pick-batch.ts'
+import { preflight } from '../batches/preflight.ts'
+import { isWindowClosed, needsBatches, placeHolders } from '../batches/window.ts'
+import { tooManyDead } from '../limits/repair.ts'
+import type { ClusterNode } from '../model.ts'
+import { taintWaitingNodes } from '../neighbours/node-labels.ts'
+import { deferred } from '../schedule/gate.ts'
+import type { NodeAction } from '../state/action.ts'
+import { isCancelled } from '../state/cancellation.ts'
+import { resultOfCheck, serviceChecks } from '../state/checks.ts'
+import { owedHooks } from '../state/hooks.ts'
+import { isAutomatic } from '../state/operation.ts'
+import { momentOf, type RunFacts } from '../state/run-facts.ts'
+import type { Step } from '../state/step.ts'
+import { hooksAfterTurns } from './hook-steps.ts'
+import { mustYield } from './interruptions.ts'
+import { claim, readmitCheckedNodes } from './plan-next.ts'
+import type { Pass } from './store-batch.ts'
+import { freezesOf } from './wait.ts'
+
+/** Returns true if every service check has a result from after the last node's return. */
+function hasFreshChecks(facts: RunFacts): boolean {
+  const since = momentOf(facts.lock.finished?.at(-1)?.finishedAt, 0)
+  return serviceChecks(facts).every((check) => (resultOfCheck(facts, check).streak?.to ?? 0) >= since)
+}
+
+function takesNodes({ facts, batch, pause }: Pass): boolean {
+  // The limit bounds the entries, and the Jobs of hooks that are read with them.
+  if (batch.window === undefined || batch.window.joined >= MAX_BATCH / 2 || pause.length > 0) return false
+  if (isCancelled(facts.observed) || freezesOf(facts).length + owedHooks(facts).length > 0) return false
+  if (hooksAfterTurns(facts).some(({ next }) => next && 'failure' in next)) return false
+  return (mustYield({ facts }) ?? tooManyDead(facts) ?? deferred(facts)) === undefined && hasFreshChecks(facts)
+}
+
+function mayBegin({ facts, batch, course, views }: Pass, members: readonly ClusterNode[]): boolean {
+  const damage = isAutomatic(facts.observed.operation)
+    ? automaticProblem(facts, members)
+    : damageProblem(facts, members)
+  if ((damage ?? heldProblem(facts, members) ?? closedBudgetProblem(facts, members)) !== undefined) return false
+  const inProgress = views.filter(({ settled }) => !settled)
+  const problems =
+    course.pauses?.(facts, batch, inProgress) ??
+    preflight(facts, [...inProgress.flatMap(({ member }) => member ?? []), ...members])
+  return problems.length === 0 && !needsBatches(facts, members)
+}
+
+function nextNodes(pass: Pass): BatchSelection | undefined {
+  const { facts, batch } = pass
+  const queue = workOf(facts)
+    .queue.map((stage) => ({ ...stage, candidates: stage.candidates.filter(({ name }) => !facts.entries.has(name)) }))
+    .filter(({ candidates }) => candidates.length > 0)
+  if (queue[0] === undefined || placeHolders(facts).size >= placesIn(facts, queue[0]) || isWindowClosed(facts))
+    return undefined
+  const pick = pickBatch(facts, { queue, leftOut: [] })
+  if (pick?.group.name !== batch.group || pick.rank !== batch.window?.rank) return undefined
+  const members = pick.members.slice(0, MAX_BATCH - batch.nodes.length)
+  return members.length > 0 && mayBegin(pass, members) ? { ...pick, members } : undefined
+}
+
+/** Returns the write with which further nodes begin, or undefined if none may. */
+export function slideWindow(pass: Pass): Step | undefined {
+  const pick = takesNodes(pass) ? nextNodes(pass) : undefined
+  return pick && (pass.course.claim ?? claim)(pass.facts, pick)
+}
+
+/** Returns the writes that let the nodes that have left the window take pods and traffic, which a batch leaves to its end. */
+export function reopenFinishedNodes(facts: RunFacts): NodeAction[] {
+  const { batch, lock, profile, entries } = facts
+  if (batch?.window === undefined || lock.finished === undefined || lock.suspicion || profile.fate !== 'Returns')
+    return []
+  const waiting = workOf(facts).queue.flatMap(({ candidates }) => candidates)
+  const actions = readmitCheckedNodes(facts)?.actions ?? taintWaitingNodes(facts, waiting)
+  return actions.filter((action) => 'node' in action && !entries.has(action.node))
+}
