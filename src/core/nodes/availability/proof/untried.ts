@@ -2,7 +2,7 @@
  * Finds the served workloads that have yet to be tried on a target. A change may break only one workload, and a service
  * check sees only the pods that have moved, so one pod's proof says little about the others.
  *
- * No list of workloads is stored. A workload is tried if it has a pod on a target that is no newer than
+ * No list of workloads is stored. A workload is tried if it has a pod that came to a target no later than
  * `status.operation.triedUntil`, because such a pod has been there throughout a soak that has passed.
  */
 
@@ -15,7 +15,7 @@ import type { SchedulingFacts } from '../../../placement/model.ts'
 import { successorFits } from '../../../placement/successor-fits.ts'
 import type { RunFacts } from '../../state/run-facts.ts'
 import { momentOf } from '../../state/run-facts.ts'
-import { createdAt } from '../pod-health.ts'
+import { scheduledAt } from '../pod-health.ts'
 import type { Workload } from '../workloads.ts'
 import { allWorkloads, findWorkload, isLive, isReadyPod, isRevised, nodeNameOf, workloadRecords } from '../workloads.ts'
 import { unreadyOnTargets } from './moved-pods.ts'
@@ -66,7 +66,7 @@ export const isUntried = memoizePair((facts: RunFacts, workload: Workload): bool
   if (!hasTrials(facts) || facts.assumedTried?.has(workload.uid) || !isServed(facts, workload)) return false
   if (workloadRecords(facts.lock).get(workload.uid)?.flapping || isRevised(facts, workload)) return false
   const triedUntil = momentOf(facts.lock.triedUntil, -1)
-  return !workload.pods.some((pod) => isWitness(facts, pod) && createdAt(pod) <= triedUntil)
+  return !workload.pods.some((pod) => isWitness(facts, pod) && scheduledAt(pod) <= triedUntil)
 })
 
 /** Returns the untried workloads of which the operation has moved pods. */
