@@ -88,7 +88,10 @@ const unreadyByController = memoize((facts: RunFacts) =>
 /** Returns a controller's newest unready pods on working nodes, leaving out as many as were not Ready before the eviction. */
 export function unreadySuccessors(facts: RunFacts, controller: string): UnreadyPods {
   const pods = (unreadyByController(facts).get(controller) ?? []).toSorted((a, b) => createdAt(a) - createdAt(b))
-  const before = excusedPods(facts, controller)
+  // Pods on nodes that are down are not in the list, so they must not excuse others that are.
+  const isLost = (pod: TrimmedPod): boolean => isNodeDown(facts, nodeNameOf(pod)) && isUnready(pod, facts.now)
+  const excused = pods.length === 0 ? 0 : excusedPods(facts, controller)
+  const before = excused && Math.max(0, excused - podsOfController(facts, controller).filter(isLost).length)
   return { unready: pods.slice(before), failing: pods.filter((pod) => failureOnNode(facts, pod)).slice(before) }
 }
 
