@@ -5,6 +5,7 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { isReady, type Stored } from './api-server.ts'
 import { isDaemon } from './course.ts'
+import { isAutoscaled } from './full-nodes.ts'
 import { type FaultContext, type NodeFault, names, nodeTimeoutMs, type Result, takesPods } from './node-faults.ts'
 import { appsOf, type Closure } from './scenario.ts'
 
@@ -40,8 +41,8 @@ export class ClosedNodes implements NodeFault {
     this.#context = context
     this.#closure = closure
     course.onTarget.push((node) => {
-      // A node that an autoscaler adds beside the staying ones is closed from its start, and so before any moved pod.
-      if (course.fate === 'removed') this.#unused.add(node)
+      // A node that an autoscaler adds is closed from its start, and so before any moved pod.
+      if (isAutoscaled(node)) this.#unused.add(node)
       this.#changed(node)
     })
     api.listeners.push(({ type, object }) => {
@@ -137,16 +138,17 @@ export class ClosedNodes implements NodeFault {
 
   #cordoned(node: string): void {
     this.#unchanged.add(node)
-    const closed = [...this.#closedAt.keys()].find((other) => other !== node)
+    const closed = [...this.#closedAt.keys()].find((other) => other !== node && !this.#isUnused(other))
     if (closed !== undefined)
       this.#context.report('Harm', `${node} is cordoned while ${closed} is closed by ${this.#closure.by}`)
     else this.#context.accepts('earlierClosure', this.#closed.size > Number(this.#closed.has(node)))
   }
 
-  /** All staying nodes are closed at once, so the pod has no place. */
+  /** If all staying nodes are closed, and so are those that an autoscaler has added, the pod has no place. */
   #evicted(pod: Stored): void {
-    const { clock, report } = this.#context
-    const [since = Number.NaN] = this.#closedAt.values()
+    const { api, clock, course, report } = this.#context
+    const targets = api.all(NODES).filter(({ metadata }) => course.targets.has(metadata.name))
+    const since = Math.max(...targets.map(({ metadata }) => this.#closedAt.get(metadata.name) ?? Number.NaN))
     if (isReady(pod) && !isDaemon(pod) && clock.now() - since > TAINT_LAG_MS + SIGHT_LAG_MS)
       report('Harm', `${pod.metadata.name} is evicted while every target is closed by ${this.#closure.by}`)
   }

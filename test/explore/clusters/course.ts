@@ -43,6 +43,8 @@ export class Course {
   readonly #moved = new Set<string>()
   /** Holds the apps of which the running operation has deleted a pod in a forced drain. */
   readonly #forced = new Set<string>()
+  /** Holds the nodes that Kobe has uncordoned while a target had a fault. */
+  readonly #givenBack = new Set<string>()
   #hasTerminated = false
 
   constructor(api: FakeApiServer, scenario: Scenario) {
@@ -65,6 +67,8 @@ export class Course {
     this.#api.all(PODS).filter(({ metadata }) => this.#moved.has(metadata.uid) && !metadata.deletionTimestamp)
 
   wasForced = (app: string): boolean => forcesDrains(this.#scenario) && this.#forced.has(app)
+
+  wasGivenBack = (node: string): boolean => this.#givenBack.has(node)
 
   isMoved = ({ metadata }: Stored): boolean => this.#moved.has(metadata.uid)
 
@@ -92,6 +96,7 @@ export class Course {
     this.#evictedApps.clear()
     this.#moved.clear()
     this.#forced.clear()
+    this.#givenBack.clear()
   }
 
   #nodeOf = (name: string): Stored | undefined => this.#api.all(NODES).find(({ metadata }) => metadata.name === name)
@@ -122,6 +127,7 @@ export class Course {
     if (this.fate === 'returns' && (differs('bootID') || differs('kubeletVersion'))) this.#addTarget(name)
     if (node.metadata.annotations?.[SUSPECTED_BY] !== undefined) this.faulty.add(name)
     if (isCordonedByKobe(node) && !isCordonedByKobe(old)) this.#cordoned(node)
+    if (isCordonedByKobe(old) && !isCordonedByKobe(node) && this.faulty.size > 0) this.#givenBack.add(name)
   }
 
   #cordoned(node: Stored): void {

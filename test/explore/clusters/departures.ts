@@ -63,7 +63,9 @@ export class Departures {
   #evicted({ metadata, spec }: Stored): void {
     const placed = (pod: Stored): string[] => (pod.spec.nodeName ? [pod.metadata.uid] : [])
     this.#firstPods ??= new Set(this.#context.api.all(PODS).flatMap(placed))
-    if (!this.#firstPods.has(metadata.uid)) this.#movedTwice.push(`${metadata.name} from ${spec.nodeName}`)
+    const { course, accepts } = this.#context
+    if (!this.#firstPods.has(metadata.uid) && !accepts('givenBack', course.wasGivenBack(spec.nodeName)))
+      this.#movedTwice.push(`${metadata.name} from ${spec.nodeName}`)
   }
 
   /** A process that is killed may not know whether its eviction has happened, so it may repeat it. */

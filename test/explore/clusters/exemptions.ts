@@ -19,6 +19,7 @@ export const EXEMPTIONS = {
     'a pod without a node after a forced drain, which keeps its deadline and so makes no room',
   ],
   roomLostToFault: ['N41', 'a pod without a node while a target is closed or without power, which has taken the room'],
+  givenBack: ['N34', 'a second move of a pod from a node that was given back to it while a target had a fault'],
   secondFailover: ['N27', 'a second failover beside ingredients that may block or reorder nodes'],
 
   // Cordons

@@ -454,7 +454,8 @@ export class Observer {
       const app = pod.spec.nodeName === node ? this.#appOf(pod) : undefined
       if (app === undefined) return false
       const { blocks, isPinned, later } = app
-      const hasNoPlace = (isPinned || later === 'grow') && (isRemoved || staysCordoned)
+      const getsNoRoom = app.name.startsWith('full-') && forcesDrains(this.#scenario)
+      const hasNoPlace = (isPinned || later === 'grow' || getsNoRoom) && (isRemoved || staysCordoned)
       return blocks === 'all' || ((blocks === 'ready' || this.#needsPod(app, pod)) && isReady(pod)) || hasNoPlace
     })
   }

@@ -62,7 +62,10 @@ export class PowerCut implements NodeFault {
   #darkNode = (): Stored | undefined => this.#context.api.all(NODES).find(hasLostPower)
 
   #annotate(name: string, annotations: object): void {
-    this.#context.api.patch(NODES, { name }, { metadata: { annotations } })
+    const { api } = this.#context
+    // An autoscaler may have removed the node meanwhile.
+    if (api.all(NODES).some(({ metadata }) => metadata.name === name))
+      api.patch(NODES, { name }, { metadata: { annotations } })
   }
 
   #turnEnded(target: string | undefined): void {
