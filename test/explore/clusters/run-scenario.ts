@@ -137,6 +137,12 @@ export async function startCluster({ scenario, api, clock }: World, mutate?: (po
   const statusDelay = scenario.ingredients.find((one) => one.statusDelay)?.statusDelay
   for (const { metadata } of statusDelay ? api.all(NODES) : [])
     api.patch(NODES, metadata, { metadata: { annotations: { [NODE_ANNOTATIONS.statusDelay]: statusDelay } } })
+  for (const number of scenario.ingredients.flatMap(({ slowWorker }) => slowWorker ?? []))
+    api.patch(
+      NODES,
+      { name: `worker-${number}` },
+      { metadata: { annotations: { [NODE_ANNOTATIONS.bootDelay]: '130s' } } },
+    )
   await clock.advance(5_000)
   const tenants = new Tenants(api, clock, scenario)
   const { admit } = api

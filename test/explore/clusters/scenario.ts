@@ -100,6 +100,8 @@ export interface Ingredient {
   readonly soakTime?: string
   /** A restarted kubelet renews its Lease for this long before it posts its status. */
   readonly statusDelay?: string
+  /** The number of the worker that takes over two minutes to boot, so that the turns of others overlap with its own. */
+  readonly slowWorker?: number
   /** Seconds after the start of the first operation. */
   readonly killOperatorAt?: readonly number[]
   /** The process of a retirement is killed after each of these times in seconds, and resumed. */
@@ -408,7 +410,9 @@ export function generateScenario(seed: number): Scenario {
   // A forced drain skips the trial, which is what the faults of the targets test.
   const force: Ingredient[] = driver === 'operator' && !fault && random() < 0.4 ? [{ name: 'force', forces: true }] : []
   const own = whole.ingredients.map((one) => (one.name === fault && random() < 0.5 ? delayed(one) : one))
-  return { ...whole, ingredients: [...own, ...full, ...force] }
+  const isSlow = scenario.maxUnavailable > 1 && fate === 'returns' && random() < 0.6
+  const slow: Ingredient[] = isSlow ? [{ name: 'slow-worker', slowWorker: between(2, 4) }] : []
+  return { ...whole, ingredients: [...own, ...full, ...force, ...slow] }
 }
 
 /** Returns the fault in the form that shows late: after a drain's last eviction, or near the end of a soak. */

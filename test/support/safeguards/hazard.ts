@@ -22,6 +22,8 @@ export interface Traits {
   readonly isOperator?: boolean
   /** Whether the machines either all go or all stay. */
   readonly isAllOrNothing?: boolean
+  /** Whether the next node begins as soon as a place is free, and does not wait for a whole batch. */
+  readonly slides?: boolean
   /** Whether it takes the bystanders too. */
   readonly takesEveryNode?: boolean
   /** Whether the hazard is widened, so that an empty worker has had its turn before the chosen ones. */

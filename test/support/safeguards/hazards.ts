@@ -7,6 +7,7 @@ import { INTERRUPTIONS } from './interruptions.ts'
 import { LOAD_BALANCERS } from './load-balancers.ts'
 import { MACHINES } from './machines.ts'
 import { PLACEMENT } from './placement.ts'
+import { WINDOWS } from './windows.ts'
 import { WORKLOADS } from './workloads.ts'
 
 export const HAZARDS = {
@@ -21,6 +22,7 @@ export const HAZARDS = {
   ...INTERRUPTIONS,
   ...LOAD_BALANCERS,
   ...AUTOSCALERS,
+  ...WINDOWS,
 } as const satisfies Readonly<Record<string, Hazard>>
 
 export type HazardName = keyof typeof HAZARDS

@@ -179,9 +179,10 @@ const REMOVES = { fate: 'removed', endsMachine: true, copiesLabels: false } as c
  * `retire` and `empty` are `kobe node retire`: with `--replace`, with a command that ends the machine, and without a command.
  */
 export const WAYS = {
-  maintain: { ...RETURNS, run: byCommandLine(reboot) },
+  maintain: { ...RETURNS, slides: true, run: byCommandLine(reboot) },
   rollout: {
     ...RETURNS,
+    slides: true,
     isOperator: true,
     run: byOperator((cell, hazard) => ({ restart: { id: 'table' }, ...selected(cell, hazard) })),
   },
@@ -192,7 +193,7 @@ export const WAYS = {
     hasControlNodes: true,
     run: byOperator(() => ({ type: 'Upgrade', version: 'v1.36.9' })),
   },
-  rotate: { ...ROTATES, fate: 'replacedAfter', run: byOperator(rotation({})) },
+  rotate: { ...ROTATES, fate: 'replacedAfter', slides: true, run: byOperator(rotation({})) },
   group: {
     ...{ ...ROTATES, fate: 'replacedAfter', copiesLabels: false },
     run: byOperator(rotation({}), { scalingGroups: true }),
@@ -200,16 +201,19 @@ export const WAYS = {
   'no-surge': { ...ROTATES, fate: 'replacedBefore', run: byOperator(rotation({ maxSurge: 0 })) },
   replace: {
     ...{ fate: 'replacedBefore', endsMachine: true, copiesLabels: false, promisesEmptyNodes: true },
+    slides: true,
     run: byCommandLine(terminateInGroup, { replaces: true, hasCommand: true }),
   },
   retire: {
     ...REMOVES,
     promisesEmptyNodes: true,
+    slides: true,
     run: byCommandLine(terminate, { replaces: false, hasCommand: true }),
   },
   empty: {
     ...REMOVES,
     promisesEmptyNodes: true,
+    slides: true,
     endsMachine: false,
     run: byCommandLine(undefined, { replaces: false, hasCommand: false }),
   },
