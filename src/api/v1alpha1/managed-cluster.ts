@@ -190,10 +190,7 @@ const ManagedClusterSpecSchema = withRules(
     provider: ProviderSchema,
     nodeGroups: NodeGroupsSchema,
     drain: defaulted(DrainSchema, {}),
-    nodeTimeout: defaulted(
-      duration('How long one batch (the nodes that are changed together) may take before it fails.'),
-      '1800s',
-    ),
+    nodeTimeout: defaulted(duration('How long the turn of one node may take before it fails.'), '1800s'),
     healthChecks: defaulted(HealthChecksSchema, []),
     hooks: optional(HooksSchema),
     pace: defaulted(PaceSchema, {}),

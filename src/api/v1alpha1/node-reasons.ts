@@ -181,7 +181,7 @@ export const NodeReason = {
   PullFailed: 'PullFailed',
   /** The node's pods could not be evicted. */
   DrainFailed: 'DrainFailed',
-  /** The batch took longer than `nodeTimeout`. */
+  /** A node took longer than `nodeTimeout`. */
   NodeTimeout: 'NodeTimeout',
   /** The provider could not apply the new settings, or could not start the machine with them. The machine runs with its previous settings. */
   Restored: 'Restored',

@@ -3950,7 +3950,7 @@ export interface Operations {
         [k: string]: unknown
       }
       /**
-       * How long one batch may take. Default `1800s`.
+       * How long the turn of one node may take. Default `1800s`.
        */
       nodeTimeout?: string
       /**
@@ -7108,6 +7108,10 @@ export interface Operations {
        */
       etaMs?: number
       /**
+       * While the operation is frozen, how long the remaining nodes will probably take.
+       */
+      secondsLeft?: number
+      /**
        * Why it failed.
        */
       lastError?: string
@@ -8857,6 +8861,10 @@ export interface Operations {
          */
         etaMs?: number
         /**
+         * While the operation is frozen, how long the remaining nodes will probably take.
+         */
+        secondsLeft?: number
+        /**
          * Why it failed.
          */
         lastError?: string
@@ -9711,6 +9719,10 @@ export interface Operations {
        */
       etaMs?: number
       /**
+       * While the operation is frozen, how long the remaining nodes will probably take.
+       */
+      secondsLeft?: number
+      /**
        * Why it failed.
        */
       lastError?: string
@@ -10365,6 +10377,10 @@ export interface Operations {
        */
       etaMs?: number
       /**
+       * While the operation is frozen, how long the remaining nodes will probably take.
+       */
+      secondsLeft?: number
+      /**
        * Why it failed.
        */
       lastError?: string
@@ -11016,6 +11032,10 @@ export interface Operations {
          * Estimated remaining time, in milliseconds.
          */
         etaMs?: number
+        /**
+         * While the operation is frozen, how long the remaining nodes will probably take.
+         */
+        secondsLeft?: number
         /**
          * Why it failed.
          */
@@ -11696,6 +11716,10 @@ export interface Operations {
          * Estimated remaining time, in milliseconds.
          */
         etaMs?: number
+        /**
+         * While the operation is frozen, how long the remaining nodes will probably take.
+         */
+        secondsLeft?: number
         /**
          * Why it failed.
          */
@@ -12486,6 +12510,10 @@ export interface Operations {
        * Estimated remaining time, in milliseconds.
        */
       etaMs?: number
+      /**
+       * While the operation is frozen, how long the remaining nodes will probably take.
+       */
+      secondsLeft?: number
       /**
        * Why it failed.
        */
@@ -14302,6 +14330,10 @@ export interface Operations {
          * Estimated completion time (RFC 3339).
          */
         eta?: string
+        /**
+         * While the operation is frozen, how long the remaining nodes will probably take.
+         */
+        secondsLeft?: number
         /**
          * Why it failed.
          */

@@ -136,7 +136,7 @@ export const CreateClusterBody = object(
       { maxItems: 64 },
     ),
     drain: optional(partOfKind('As `spec.drain` of a ManagedCluster.')),
-    nodeTimeout: optional(text('How long one batch may take. Default `1800s`.')),
+    nodeTimeout: optional(text('How long the turn of one node may take. Default `1800s`.')),
     healthChecks: optional(
       array('As `spec.healthChecks` of a ManagedCluster.', partOfKind('One check.'), { maxItems: 32 }),
     ),

@@ -102,6 +102,7 @@ export const OperationView = object(
     nodes: array('Nodes that are in progress, failed or skipped.', OperationNodeView),
     eta: optional(text('Estimated completion time (RFC 3339).')),
     etaMs: optional(count('Estimated remaining time, in milliseconds.')),
+    secondsLeft: optional(count('While the operation is frozen, how long the remaining nodes will probably take.')),
     lastError: optional(text('Why it failed.')),
     maxUnavailable: optional(
       Type.Unsafe<number | string>({ description: 'Maximum unavailable workers per group, if the request set it.' }),

@@ -41,6 +41,7 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
     progress: status.counts,
     nodes: nodesOf(operation).map(nodeView),
     ...etaView(status.phase === OperationPhase.Frozen ? undefined : status.eta, now),
+    secondsLeft: status.secondsLeft,
     lastError: status.phase === OperationPhase.Failed ? status.message : undefined,
     maxUnavailable: spec.maxUnavailable,
     allowLastWorker: spec.allowLastWorker,

@@ -68,7 +68,7 @@ export function Operation({ operation, cluster }: { operation: OperationItem; cl
 }
 
 export function Progress({ operation }: { operation: OperationItem }) {
-  const { type, phase, progress, eta } = operation
+  const { type, phase, progress, eta, secondsLeft = 0 } = operation
   if (progress === undefined) return null
   const { total, done, inFlight, failed, skipped } = progress
   const others = Object.entries({ 'in progress': inFlight, failed, skipped }).filter(([, count]) => count > 0)
@@ -81,6 +81,9 @@ export function Progress({ operation }: { operation: OperationItem }) {
           </strong>
           {others.map(([what, count]) => `, ${count} ${what}`)}
         </span>
+        {secondsLeft > 0 && (
+          <span class="muted">about {plural(Math.ceil(secondsLeft / 60), 'minute')} left after the freeze</span>
+        )}
         {eta && !isBlocked(operation) && Date.parse(eta) > now.value && (
           <span class="muted">
             about <Elapsed at={eta} future /> left

@@ -22,7 +22,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
     name: 'the drain does not wait for the replacement',
     breaks: 'N1',
     file: 'src/core/nodes/run/plan-batch.ts',
-    find: 'batch.surge && supply.waits !== undefined',
+    find: 'batch.surge && !batch.window && supply.waits !== undefined',
     replace: 'false',
     worlds: ['rotation-plain'],
   },

@@ -780,7 +780,7 @@ spec:
                       default: Fail
                   default: {}
                 nodeTimeout:
-                  description: How long one batch (the nodes that are changed together) may take before it fails.
+                  description: How long the turn of one node may take before it fails.
                   pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string

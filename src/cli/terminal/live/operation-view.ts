@@ -26,6 +26,7 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
       | 'endedAt'
       | 'progress'
       | 'eta'
+      | 'secondsLeft'
       | 'lastError'
       | 'hold'
       | 'result'
@@ -60,9 +61,10 @@ export function progressText({ progress }: Pick<OperationView, 'progress'>): str
 
 /**
  * Returns text such as `about 2m left`. Returns undefined if there is no estimate, if the estimated end has passed, or
- * if the operation is blocked.
+ * if the operation is blocked by anything but a freeze.
  */
 export function leftText(operation: OperationView, now: number): string | undefined {
+  if (operation.secondsLeft) return `about ${elapsed(operation.secondsLeft * 1000)} left after the freeze`
   const left = Date.parse(operation.eta ?? '') - now
   return left >= 1_000 && !operation.ended && !isBlocked(operation) ? `about ${elapsed(left)} left` : undefined
 }

@@ -56,7 +56,7 @@ export function paceOf({
     bakeMs,
     drainMs: 0,
     isUnknown: true,
-    basis: `no rollout before: at most nodeTimeout (${nodeTimeoutOf(cluster.spec)}) a batch`,
+    basis: `Kobe estimates after the first node; at most nodeTimeout (${nodeTimeoutOf(cluster.spec)}) a batch`,
   }
 }
 

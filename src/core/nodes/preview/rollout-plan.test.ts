@@ -226,7 +226,12 @@ describe('the estimate', () => {
       2 * 120_000,
       'no rollout before: a restart of 1m30s, as the provider expects, and a drain of 30s',
     ],
-    ['of the timeout, otherwise', {}, 2 * 1_800_000, 'no rollout before: at most nodeTimeout (1800s) a batch'],
+    [
+      'of the timeout, otherwise',
+      {},
+      2 * 1_800_000,
+      'Kobe estimates after the first node; at most nodeTimeout (1800s) a batch',
+    ],
   ])('%s', (_what, over, ms, basis) => {
     expect(plan(members, {}, {}, over)).toMatchObject({ totalNodes: 2, estimateMs: ms, estimateBasis: basis })
     expect(plan(members, {}, {}, over).estimateUnknown === true).toBe(basis.includes('nodeTimeout'))
