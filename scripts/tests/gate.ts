@@ -42,6 +42,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/safeguards-wide',
   'nodes/shared-clusters',
   'nodes/signals',
+  'nodes/window',
   'providers/cloudstack/contract',
   'syncer/features',
   'syncer/guest-server',
