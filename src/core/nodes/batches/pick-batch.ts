@@ -172,28 +172,13 @@ function pickFrom(facts: RunFacts, next: Stage, open: readonly ClusterNode[]): B
   const hasRank = first !== undefined && tier !== undefined && placesIn(facts, next) > 1 && isOrdinary(facts, first)
   const rank = hasRank ? `${tier}/${orderValue(facts, first) ?? ''}` : undefined
   if (facts.batch === undefined) return { ...startWith(facts, next, eligible), rank }
-  const free =
-    placesIn(facts, next) -
-    new Set([
-      ...placeHolders(facts),
-      ...unavailableIn(facts, group.name)
-        .filter(() => !facts.batch?.surge)
-        .map(({ name }) => name),
-    ]).size
-  const members = fitToJoin(
-    facts,
-    sparingOneWorker(
-      facts,
-      eligible.filter((one) => isOrdinary(facts, one)),
-    ),
-    free,
-  )
-  return {
-    group,
-    members,
-    rank,
-    message: `${members.length} of ${next.candidates.length} left in group ${group.name}, beside those in progress`,
-  }
+  // With surge, the places are those for extra machines, which a node that is down does not use.
+  const down = facts.batch.surge ? [] : unavailableIn(facts, group.name).map(({ name }) => name)
+  const free = placesIn(facts, next) - new Set([...placeHolders(facts), ...down]).size
+  const ordinary = eligible.filter((one) => isOrdinary(facts, one))
+  const members = fitToJoin(facts, sparingOneWorker(facts, ordinary), free)
+  const message = `${members.length} of ${next.candidates.length} left in group ${group.name}, beside those in progress`
+  return { group, members, rank, message }
 }
 
 /** Returns false for a node that has to go before or after all others. */

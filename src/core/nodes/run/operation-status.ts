@@ -21,6 +21,7 @@ import { deletedPods } from '../availability/records/forced-pods.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { finalGaps } from '../gaps/report-gaps.ts'
 import { stateOf } from '../state/held-cluster.ts'
+import { isStaying } from '../state/node-progress.ts'
 import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { hasMachine, type RunFacts } from '../state/run-facts.ts'
@@ -119,8 +120,9 @@ function countsOf(facts: RunFacts): OperationCounts {
   // Nodes that are blamed for failing pods count as failed. New and staying nodes do not, because they are not part of
   // the work.
   const blamed = facts.profile.fate === 'Returns' ? blamedNodes(facts.lock) : []
-  const inFlight = entries.filter((entry) => entry.failed === undefined).length
-  const failed = entries.length - inFlight + blamed.length
+  const open = entries.filter((entry) => entry.failed === undefined)
+  const inFlight = open.filter((entry) => !isStaying(entry)).length
+  const failed = entries.length - open.length + blamed.length
   const waiting = queue
     .flatMap(({ candidates }) => candidates)
     .filter(({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name)).length
@@ -129,7 +131,7 @@ function countsOf(facts: RunFacts): OperationCounts {
   const done =
     (facts.lock.done ?? 0) -
     blamed.filter((name) => facts.profile.driver === 'CommandLine' || facts.lock.changed?.includes(name)).length
-  const outOfDate = waiting + inFlight
+  const outOfDate = waiting + open.length
   return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,
     done,

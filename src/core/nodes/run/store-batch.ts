@@ -10,6 +10,7 @@ import { plural } from '../../../base/plural.ts'
 import { withChanged } from '../availability/proof/soak-record.ts'
 import { notRestartedAfter } from '../limits/not-restarted.ts'
 import { setCluster } from '../state/held-cluster.ts'
+import { hookNamespaces } from '../state/hooks.ts'
 import type { Ledger } from '../state/ledger.ts'
 import { isStaying } from '../state/node-progress.ts'
 import { fitStatus } from '../state/outcome.ts'
@@ -45,12 +46,21 @@ export function storeBatch(pass: Pass): Write | undefined {
   const { facts, batch, views } = pass
   const failure = facts.profile.freezes && !isStopping(facts) ? failureOf(pass) : undefined
   if (failure === undefined && isOver(pass)) return close(pass)
-  const left = keepsFinishedNodes(pass) ? [] : views.filter(hasLeft)
+  const left = keepsFinishedNodes(pass) ? [] : [...views.filter(hasLeft), ...dueAgain(pass)]
   const retimed = withDrainClock(pass)
   if ((failure ?? retimed ?? left[0] ?? views.find(({ change }) => change)) === undefined) return undefined
   const lock = withProgress({ ...facts, lock: failure ? withFailure(facts, failure) : facts.lock }, left)
   const kept = views.filter((view) => !left.includes(view))
   return { actions: [write(facts, { ...lock, batch: remaining(retimed ?? batch, kept) })], notes: [] }
+}
+
+/**
+ * Returns the withdrawn nodes that may join the window again, now that another node has finished. With hooks they wait
+ * for the next batch, because a Job's name allows one turn in each.
+ */
+function dueAgain({ facts, batch, views }: Pass): StepView[] {
+  const mayRejoin = batch.window && !batch.surge && views.some(({ done }) => done) && hookNamespaces(facts).length === 0
+  return mayRejoin ? views.filter(({ entry, settled }) => settled && entry.withdrawn) : []
 }
 
 function isOver({ facts, supply, views }: Pass): boolean {
