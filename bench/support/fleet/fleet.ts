@@ -22,7 +22,7 @@ function skewed(random: () => number, low: number, median: number, high: number)
 }
 
 /** Returns the time of each node's command, or of the boot of its successor. */
-export function workTimesMs(seed: number): number[] {
+function workTimesMs(seed: number): number[] {
   const random = seededRandom(seed * 7_919)
   return Array.from({ length: WORKERS }, () => Math.round(skewed(random, 120, 220, 720)) * 1000)
 }
