@@ -130,3 +130,41 @@ test('the estimate counts how many nodes go at a time, and a freeze keeps what i
     },
   )
 })
+
+test('the status says why a free place stays empty', async () => {
+  await inWorld(fleet(), async (world) => {
+    const { api, clock } = world
+    const causes = new Set<string>()
+    const freeze = (value: object | null) =>
+      api.patch(MANAGED_CLUSTERS, CLUSTER, { spec: { policy: { freeze: value } } })
+    api.listeners.push(({ object, old }) => {
+      if (object.kind === 'NodeOperation') causes.add(object.status?.hold?.cause)
+      if (
+        object.metadata.name !== SLOW ||
+        object.kind !== 'Node' ||
+        !object.spec.unschedulable ||
+        old.spec.unschedulable
+      )
+        return
+      queueMicrotask(() => freeze({ reason: 'sale' }))
+      clock.setTimer(300_000, () => freeze(null))
+    })
+    await world.operate()
+    expect([...causes]).toContain(`no further node begins beside ${SLOW}, because the cluster is frozen`)
+  })
+})
+
+test('a frozen rotation names the extra machines that it keeps', async () => {
+  const scenario = restartOf({ apps: [web], soakTime: '5s' }, { operation: 'rotation', maxUnavailable: 2 })
+  await inWorld(scenario, async ({ api, operate }) => {
+    api.listeners.push(({ object: { kind, status } }) => {
+      const isDue = kind === 'ManagedCluster' && status?.operation?.batch?.nodes.length === 2
+      if (isDue && !api.get(MANAGED_CLUSTERS, CLUSTER).spec.policy.freeze)
+        queueMicrotask(() => api.patch(MANAGED_CLUSTERS, CLUSTER, { spec: { policy: { freeze: { reason: 'sale' } } } }))
+    })
+    const messages = new Set<string>()
+    api.listeners.push(({ object: { kind, status } }) => kind === 'NodeOperation' && messages.add(status?.message))
+    await operate()
+    expect([...messages]).toContainEqual(expect.stringMatching(/^frozen: sale; 2 extra machines are kept for worker-/))
+  })
+})

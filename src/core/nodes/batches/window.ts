@@ -76,24 +76,25 @@ function hasServiceSuffered(facts: RunFacts): boolean {
   return !facts.lock.serviceProven || !hasPassedSoak(facts, 0) || (isRecent && shortWorkloads(facts).length > 0)
 }
 
-/** What keeps any node from beginning, beside the preflight checks. */
+/** What keeps any node from beginning, beside the preflight checks. The keys are shown to the user. */
 const CLOSES_WINDOW: Readonly<Record<string, (facts: RunFacts) => boolean>> = {
-  nodeHasFailed: ({ batch, lock }) =>
+  'a node has failed': ({ batch, lock }) =>
     (lock.freeze ?? lock.suspicion ?? batch?.nodes.find(({ failed }) => failed)) !== undefined,
-  canaryIsOut: ({ lock, spec }) => !lock.done && spec.pace.canary !== 'Off',
-  changeIsUnproven: (facts) => hasTrials(facts) && (!facts.lock.proven || isTrialOverdue(facts)),
-  successorHasNoPlace: (facts) =>
+  'the first node goes alone': ({ lock, spec }) => !lock.done && spec.pace.canary !== 'Off',
+  'no moved pod has proven the change yet': (facts) =>
+    hasTrials(facts) && (!facts.lock.proven || isTrialOverdue(facts)),
+  'an evicted pod has no node': (facts) =>
     displacedPods(facts).some((pod) => podState(facts, pod).kind === 'Unschedulable' && !podState(facts, pod).excuse),
-  movedPodFails: (facts) =>
+  'a moved pod is not Ready': (facts) =>
     failingOnTargets(facts) !== undefined || shortWorkloads(facts).some((one) => isStuck(facts, one)),
-  daemonIsLost: (facts) => daemonsProblem(facts) !== undefined,
-  serviceHasSuffered: hasServiceSuffered,
+  'a DaemonSet is not Ready on a finished node': (facts) => daemonsProblem(facts) !== undefined,
+  'the service checks have yet to pass a whole soak': hasServiceSuffered,
   // A batch remembers one restart of each Deployment, and a joining node may need another.
-  deploymentRestarts: ({ batch }) => batch?.startedFirst !== undefined,
+  'a Deployment has started its new pod first': ({ batch }) => batch?.startedFirst !== undefined,
 }
 
-export const isWindowClosed = (facts: RunFacts): boolean =>
-  Object.values(CLOSES_WINDOW).some((applies) => applies(facts))
+export const whyWindowIsClosed = (facts: RunFacts): string | undefined =>
+  Object.entries(CLOSES_WINDOW).find(([, applies]) => applies(facts))?.[0]
 
 /**
  * Returns the nodes that have a place of `maxUnavailable` or `maxSurge`. A finished node keeps its place until its own

@@ -31,7 +31,7 @@ import type { Course, Supply } from './course.ts'
 import { interrupted, interruptingPauses } from './interruptions.ts'
 import { recordLostCordons, withCordon } from './lost-cordons.ts'
 import { withRefusal } from './refused-writes.ts'
-import { reopenFinishedNodes, slideWindow } from './slide-window.ts'
+import { idlePlaces, reopenFinishedNodes, slideWindow } from './slide-window.ts'
 import { keepsFinishedNodes, type Pass, storeBatch } from './store-batch.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, course: Course): Step {
@@ -160,8 +160,10 @@ function act(pass: Pass): Step {
   const { facts, views, supply } = pass
   const intent = store({ ...pass, views: views.map((view) => withStopIntent(facts, view)) })
   if (intent !== undefined) return intent
+  const idle = idlePlaces(pass)
   return {
     ...shown(pass),
+    ...(idle && holding('Waiting', idle)),
     actions: [...views.flatMap(({ action }) => action ?? []), ...supply.actions, ...reopenFinishedNodes(facts)],
     notes: [
       ...notesOf(pass),

@@ -1,21 +1,25 @@
 /** Lets the next nodes join a running batch that is a window. They pass the same checks as the first nodes of a batch. */
 
 import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
 import { heldProblem } from '../availability/blocking-pods.ts'
 import { closedBudgetProblem } from '../availability/closed-budgets.ts'
 import { automaticProblem, damageProblem } from '../availability/records/damage.ts'
 import { type BatchSelection, pickBatch, placesIn, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
-import { isWindowClosed, needsBatches, placeHolders } from '../batches/window.ts'
+import type { Stage } from '../batches/stages.ts'
+import { needsBatches, placeHolders, whyWindowIsClosed } from '../batches/window.ts'
 import { tooManyDead } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
-import { taintWaitingNodes } from '../neighbours/node-labels.ts'
+import { markOldNodes, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { resultOfCheck, serviceChecks } from '../state/checks.ts'
 import { owedHooks } from '../state/hooks.ts'
 import { isAutomatic } from '../state/operation.ts'
+import { named, type Problem } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { hooksAfterTurns } from './hook-steps.ts'
@@ -50,13 +54,28 @@ function mayBegin({ facts, batch, course, views }: Pass, members: readonly Clust
   return problems.length === 0 && !needsBatches(facts, members)
 }
 
-function nextNodes(pass: Pass): BatchSelection | undefined {
-  const { facts, batch } = pass
+/** Returns the nodes that have yet to begin, or nothing if no place is free for them. */
+const queueForFreePlaces = memoize((facts: RunFacts): Stage[] => {
   const queue = workOf(facts)
     .queue.map((stage) => ({ ...stage, candidates: stage.candidates.filter(({ name }) => !facts.entries.has(name)) }))
     .filter(({ candidates }) => candidates.length > 0)
-  if (queue[0] === undefined || placeHolders(facts).size >= placesIn(facts, queue[0]) || isWindowClosed(facts))
-    return undefined
+  return queue[0] === undefined || placeHolders(facts).size >= placesIn(facts, queue[0]) ? [] : queue
+})
+
+/** Returns why a free place stays empty, once the nodes in progress can do nothing more about that. */
+export function idlePlaces({ facts, batch, views }: Pass): Problem | undefined {
+  const isWindingUp =
+    batch.window && facts.lock.done && views.every(({ beforeStop, entry }) => !beforeStop && !entry.failed)
+  if (!isWindingUp || isCancelled(facts.observed) || queueForFreePlaces(facts).length === 0) return undefined
+  const cause = freezesOf(facts).length > 0 ? 'the cluster is frozen' : whyWindowIsClosed(facts)
+  const message = `no further node begins beside ${named(batch.nodes)}, because ${cause}`
+  return cause === undefined ? undefined : { reason: NodeReason.BatchClaimed, message }
+}
+
+function nextNodes(pass: Pass): BatchSelection | undefined {
+  const { facts, batch } = pass
+  const queue = queueForFreePlaces(facts)
+  if (queue.length === 0 || whyWindowIsClosed(facts) !== undefined) return undefined
   const pick = pickBatch(facts, { queue, leftOut: [] })
   if (pick?.group.name !== batch.group || pick.rank !== batch.window?.rank) return undefined
   const members = pick.members.slice(0, MAX_BATCH - batch.nodes.length)
@@ -69,11 +88,13 @@ export function slideWindow(pass: Pass): Step | undefined {
   return pick && (pass.course.claim ?? claim)(pass.facts, pick)
 }
 
-/** Returns the writes that let the nodes that have left the window take pods and traffic, which a batch leaves to its end. */
+/** Returns the writes that let the nodes that have left the window take pods and traffic, or label their replacements. A batch leaves that to its end. */
 export function reopenFinishedNodes(facts: RunFacts): NodeAction[] {
   const { batch, lock, profile, entries } = facts
-  if (batch?.window === undefined || lock.finished === undefined || lock.suspicion || profile.fate !== 'Returns')
-    return []
+  if (batch?.window === undefined || lock.finished === undefined || lock.suspicion) return []
+  if (profile.launchesMachines)
+    return markOldNodes(facts).filter((one) => one.kind === 'LabelNode' && one.rotation === 'updated')
+  if (profile.fate !== 'Returns') return []
   const waiting = workOf(facts).queue.flatMap(({ candidates }) => candidates)
   const actions = readmitCheckedNodes(facts)?.actions ?? taintWaitingNodes(facts, waiting)
   return actions.filter((action) => 'node' in action && !entries.has(action.node))

@@ -20,8 +20,12 @@ export function missingProof(facts: RunFacts, { phase }: Outcome): string | unde
   const { profile, lock } = facts
   // Staying nodes have no change of their own, so they need a proof only if pods had to move.
   const needsProof = { Returns: lock.changed, Replaced: hasDisrupted(facts), Removed: lock.evicted }[profile.fate]
+  // A resumed run may have another command, so what its earlier parts have moved does not count.
+  const isResumed =
+    profile.driver === 'CommandLine' && profile.fate === 'Returns' && (lock.done ?? 0) > (lock.changed?.length ?? 0)
+  const where = isResumed ? 'node that was changed since the run was resumed' : profile.words.target
   return phase === 'Succeeded' && needsProof && lacksProof(facts)
-    ? `Not proven: no pod that Kobe moved has run on a ${profile.words.target}`
+    ? `Not proven: no pod that Kobe moved has run on a ${where}`
     : undefined
 }
 

@@ -6,6 +6,7 @@ import { type BatchNode, MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { placesIn, workOf } from '../batches/pick-batch.ts'
 import { budgetOf } from '../limits/budget.ts'
+import { isCancelled } from '../state/cancellation.ts'
 import { isStaying } from '../state/node-progress.ts'
 import { momentOf, type RunFacts, turnStart } from '../state/run-facts.ts'
 
@@ -49,7 +50,7 @@ export function estimateOf(facts: RunFacts): { readonly since: number; readonly 
   const { lock, batch, entries, spec } = facts
   if (!lock.done || !lock.turns?.count) return undefined
   const turnMs = (lock.turns.seconds * 1000) / lock.turns.count + (parseDuration(spec.pace.bakeTime ?? '') ?? 0)
-  const rounds = workOf(facts).queue.map((stage) => {
+  const rounds = (isCancelled(facts.observed) ? [] : workOf(facts).queue).map((stage) => {
     const waiting = stage.candidates.filter(({ name }) => !entries.has(name)).length / placesIn(facts, stage)
     return batch?.window ? waiting : Math.ceil(waiting)
   })

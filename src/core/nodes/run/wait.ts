@@ -6,12 +6,14 @@ import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { setLock } from '../state/held-cluster.ts'
+import { isSpare, replacementsOf } from '../state/ledger.ts'
 import { after } from '../state/lifetimes.ts'
 import { fail } from '../state/outcome.ts'
 import type { Problem, TimedProblem } from '../state/problem.ts'
-import { allOf } from '../state/problem.ts'
+import { allOf, named } from '../state/problem.ts'
 import { momentOf, nodeDeadline, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { describeNodeTimeout } from '../state/timeouts.ts'
@@ -30,7 +32,17 @@ export function frozen(
   freezes: readonly { readonly reason: string }[],
   notes: NonNullable<Step['notes']>,
 ): Step {
-  const step = holding('Frozen', { reason: NodeReason.Frozen, message: freezes.map(({ reason }) => reason).join('; ') })
+  const { observed } = facts
+  const spares = replacementsOf(observed).filter((one) => facts.profile.launchesMachines && isSpare(observed, one))
+  const extra =
+    spares.length === 0
+      ? []
+      : `${plural(spares.length, 'extra machine is', 'extra machines are')} kept for ${named(spares.map(({ replaces }) => replaces))}`
+  const message = freezes
+    .map(({ reason }) => reason)
+    .concat(extra)
+    .join('; ')
+  const step = holding('Frozen', { reason: NodeReason.Frozen, message })
   const { holdSince, recoveryWaitSince } = facts.lock
   return omitUndefined({
     ...step,
