@@ -38,8 +38,13 @@ type Write = Required<Pick<Step, 'actions' | 'notes'>>
 
 const hasLeft = ({ done, gone }: StepView): boolean => done === true || gone === true
 
-/** A batch that gets its new machines all together needs its finished nodes to count them. */
-export const keepsFinishedNodes = ({ course, batch }: Pass): boolean => course.supply !== undefined && !batch.window
+/**
+ * A batch that gets its new machines all together needs its finished nodes to count them. And an operation's first
+ * finished node discards what earlier attempts have proven, which must not cut a running soak short.
+ */
+export const keepsFinishedNodes = ({ facts: { lock, profile }, course, batch }: Pass): boolean =>
+  (course.supply !== undefined && !batch.window) ||
+  (profile.fate === 'Returns' && lock.changed === undefined && lock.soakingPod !== undefined)
 
 /** Returns undefined if there is nothing to write. */
 export function storeBatch(pass: Pass): Write | undefined {
