@@ -6,6 +6,7 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf } from '../../api/resource.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { DISRUPTION_ANNOTATIONS, saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
+import { hasWaitedForNode } from '../../core/nodes/availability/pod-health.ts'
 import { DAEMON_EVICTION_ANNOTATIONS } from '../../core/nodes/run/stop-daemons.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import { hostFoldersOf } from '../../core/placement/host-folders.ts'
@@ -138,7 +139,7 @@ export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
       status: share(
         select(
           pod.status,
-          saysDoNotDisrupt(pod.metadata.annotations)
+          saysDoNotDisrupt(pod.metadata.annotations) || hasWaitedForNode(pod)
             ? { ...statusFieldsOf(pod), startTime: true }
             : statusFieldsOf(pod),
         ),

@@ -82,3 +82,14 @@ export const isStarting = (pod: TrimmedPod, now: number): boolean =>
 
 /** Returns true unless a terminating pod has overrun its grace period by `MAX_START_MS`. Until then, its replacement is still expected. */
 export const isStoppingInTime = (pod: TrimmedPod, now: number): boolean => !isOverdue(pod, now - MAX_START_MS)
+
+/** A pod that starts within this time counts as placed at once, so that the cache need not keep its start time. */
+const PLACEMENT_MS = 10_000
+
+/** Returns true if the pod was without a node for a while before it started. */
+export const hasWaitedForNode = (pod: TrimmedPod): boolean =>
+  (parseTimestamp(pod.status?.startTime) ?? 0) > createdAt(pod) + PLACEMENT_MS
+
+/** Returns since when the pod has been on its node. Unlike `scheduledAt`, this is also known for a Ready pod. */
+export const arrivedAt = (pod: TrimmedPod): number =>
+  (hasWaitedForNode(pod) ? parseTimestamp(pod.status?.startTime) : undefined) ?? createdAt(pod)

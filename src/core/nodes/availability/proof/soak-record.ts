@@ -12,7 +12,7 @@ import { after } from '../../state/lifetimes.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS } from '../../state/step.ts'
 import { bounded } from '../../state/stored-lists.ts'
-import { scheduledAt } from '../pod-health.ts'
+import { arrivedAt } from '../pod-health.ts'
 import { isReadyPod, workloadRecords } from '../workloads.ts'
 import { failingOnTargets, unreadyOnTargets } from './moved-pods.ts'
 import { isTrialOverdue, lacksProof, MAX_EXTRA_SOAKS, nodesOfProof, podsOnTrial, soakingPod, soakMs } from './proof.ts'
@@ -82,14 +82,14 @@ function isInterrupted(facts: RunFacts, { soakCovers, soakUntil }: OperationLock
   const covers = momentOf(soakCovers, Number.POSITIVE_INFINITY)
   return workloadsOnTrial(facts).some((workload) => {
     const pods = witnessesOf(facts, workload)
-    const covered = pods.filter((pod) => scheduledAt(pod) <= covers)
+    const covered = pods.filter((pod) => arrivedAt(pod) <= covers)
     const recoveredAt = momentOf(workloadRecords(facts.lock).get(workload.uid)?.recoveredAt, Number.POSITIVE_INFINITY)
     return covered.length > 0 ? !covered.some((pod) => isReadyPod(facts, pod)) : recoveredAt > startedAt
   })
 }
 
 const newestOnTrial = (facts: RunFacts): string =>
-  formatTimestamp(podsOnTrial(facts).reduce((at, pod) => Math.max(at, scheduledAt(pod)), 0))
+  formatTimestamp(podsOnTrial(facts).reduce((at, pod) => Math.max(at, arrivedAt(pod)), 0))
 
 const withoutSoak = (lock: OperationLock): OperationLock => omitUndefined<OperationLock>({ ...lock, ...NO_SOAK })
 

@@ -15,7 +15,7 @@ import type { SchedulingFacts } from '../../../placement/model.ts'
 import { successorFits } from '../../../placement/successor-fits.ts'
 import type { RunFacts } from '../../state/run-facts.ts'
 import { momentOf } from '../../state/run-facts.ts'
-import { scheduledAt } from '../pod-health.ts'
+import { arrivedAt } from '../pod-health.ts'
 import type { Workload } from '../workloads.ts'
 import { allWorkloads, findWorkload, isLive, isReadyPod, isRevised, nodeNameOf, workloadRecords } from '../workloads.ts'
 import { unreadyOnTargets } from './moved-pods.ts'
@@ -66,7 +66,7 @@ export const isUntried = memoizePair((facts: RunFacts, workload: Workload): bool
   if (!hasTrials(facts) || facts.assumedTried?.has(workload.uid) || !isServed(facts, workload)) return false
   if (workloadRecords(facts.lock).get(workload.uid)?.flapping || isRevised(facts, workload)) return false
   const triedUntil = momentOf(facts.lock.triedUntil, -1)
-  return !workload.pods.some((pod) => isWitness(facts, pod) && scheduledAt(pod) <= triedUntil)
+  return !workload.pods.some((pod) => isWitness(facts, pod) && arrivedAt(pod) <= triedUntil)
 })
 
 /** Returns the untried workloads of which the operation has moved pods. */
