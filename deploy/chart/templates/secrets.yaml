@@ -21,6 +21,9 @@ data:
   {{- if eq (toJson $rules) `[{"clusters":[{"names":["*"],"verbs":["view","create","set","rollout","power","destroy"]}],"leases":["view","release"],"maxConcurrentLeases":100,"maxExtensions":10,"maxTtl":"24h","pools":["*"],"quarantine":["view","retry","release"]}]` }}
   {{- $_ := set (first $rules) "upgrades" (list "pause" "resume" "restart" "undo") }}
   {{- end }}
+  {{- if eq (toJson $rules) `[{"clusters":[{"names":["*"],"verbs":["view","create","set","rollout","power","destroy"]}],"leases":["view","release"],"maxConcurrentLeases":100,"maxExtensions":10,"maxTtl":"24h","pools":["*"],"quarantine":["view","retry","release"],"upgrades":["pause","resume","restart","undo"]}]` }}
+  {{- $_ := set (first $rules) "leases" (list "view" "extend" "release") }}
+  {{- end }}
   rules.json: {{ toJson $rules | b64enc }}
   {{- $given := has .Values.tls.source (list "secret" "certManager") | ternary (include "kobe.tlsSecret" .) "" }}
   settings.json: {{ dict "publicUrl" .Values.publicUrl "tlsSecret" $given "tlsOffload" (eq .Values.tls.source "offload") | toJson | b64enc }}

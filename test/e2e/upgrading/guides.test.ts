@@ -97,8 +97,9 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart', () => {
         /rules\.json: (\S+)/.exec(await helm('/dev/null', 'template', 'kobe', CHART, ...values)) ?? []
       return JSON.parse(atob(rules))[0]
     }
-    const { leases, upgrades: _, ...oldest } = ADMIN_RULE
-    for (const previous of [oldest, { ...oldest, leases }]) {
+    const { leases: _, upgrades, ...oldest } = ADMIN_RULE
+    const leases = ['view', 'release']
+    for (const previous of [oldest, { ...oldest, leases }, { ...oldest, leases, upgrades }]) {
       const narrowed = { ...previous, pools: ['ci'] }
       expect(await rendered(previous)).toEqual(ADMIN_RULE)
       expect(await rendered(narrowed)).toEqual(narrowed)
