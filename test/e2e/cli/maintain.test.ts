@@ -182,13 +182,19 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await expectFinished(world, world.maintain(`--resume ${selector}`), WITH_RETRY)
   })
 
-  test('a command that hangs is ended with its children, and --abort leaves only its cordon', async () => {
+  test('a command that hangs is ended with its children, and --abort leaves its node out of service', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-1', "(trap 'echo yes >ended; exit' TERM; hold) & hold")
     await expectEnd(world.maintain('--command-timeout 3s'), 9, 'its command was ended at --command-timeout')
     expect(world.read('ended')).toBe('yes\n')
     await expectEnd({ ended: world.abort() }, 0, 'worker-1 stays cordoned')
-    expect([world.ran(), await world.leftovers()]).toEqual([['worker-1'], ['worker-1: cordon']])
+    expect(world.ran()).toEqual(['worker-1'])
+    expect(await world.leftovers()).toEqual([
+      'worker-1: node.kubernetes.io/exclude-from-external-load-balancers',
+      'worker-1: kobe.kunobi.ninja/excluded-at',
+      'worker-1: kobe.kunobi.ninja/excluded-for',
+      'worker-1: cordon',
+    ])
   })
 
   test('a lost cordon is set again, and the result names the pods that arrived', async () => {

@@ -85,7 +85,10 @@ function rulesFor(world: RotationWorld, action: NodeAction): Rule[] {
   const isClaimed = lockOf(world.cluster)?.batch?.nodes.some(({ name }) => name === host.name)
   const excludes = 'add' in action && action.add?.includes('loadBalancers')
   if (action.kind !== 'TerminateMachine')
-    return [[isClaimed || !excludes, 'N12: a node outside the batch loses its traffic']]
+    // A suspect node stays out of the load balancers until it is back in service (N47).
+    return [
+      [isClaimed || host.node?.suspect === 'Cordoned' || !excludes, 'N12: a node outside the batch loses its traffic'],
+    ]
   const { size, operation: { maxSurge, maxUnavailable = 1 } = {} } = world.config
   const others = world.hosts.filter((other) => other !== host && inService(world, other))
   const isNew = ({ name }: Host): boolean => !/^n\d/.test(name) && world.operation.metadata.name === 'first'
