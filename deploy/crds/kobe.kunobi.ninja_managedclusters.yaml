@@ -2718,6 +2718,33 @@ spec:
                               minLength: 1
                               maxLength: 334
                               type: string
+                          offer:
+                            description: What the node offered before the change.
+                            type: object
+                            properties:
+                              resources:
+                                type: object
+                                description: The allocatable amount of each extended resource, and of each size of huge pages.
+                                additionalProperties:
+                                  type: string
+                              size:
+                                description: The instance type and the number of CPUs. Amounts are compared only between machines of one size.
+                                minLength: 1
+                                maxLength: 128
+                                type: string
+                              requested:
+                                description: The resources that the pods of the node requested.
+                                x-kubernetes-list-type: atomic
+                                maxItems: 32
+                                type: array
+                                items:
+                                  description: Name of a resource.
+                                  minLength: 1
+                                  maxLength: 317
+                                  type: string
+                            required:
+                              - resources
+                              - size
                           verified:
                             description: Whether the node has accepted pods and passed its checks since its update.
                             type: boolean
@@ -3057,6 +3084,33 @@ spec:
                           required:
                             - key
                             - effect
+                      offer:
+                        description: What the old node offered. Kobe waits until the new node offers as much.
+                        type: object
+                        properties:
+                          resources:
+                            type: object
+                            description: The allocatable amount of each extended resource, and of each size of huge pages.
+                            additionalProperties:
+                              type: string
+                          size:
+                            description: The instance type and the number of CPUs. Amounts are compared only between machines of one size.
+                            minLength: 1
+                            maxLength: 128
+                            type: string
+                          requested:
+                            description: The resources that the pods of the node requested.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 32
+                            type: array
+                            items:
+                              description: Name of a resource.
+                              minLength: 1
+                              maxLength: 317
+                              type: string
+                        required:
+                          - resources
+                          - size
                     required:
                       - name
                       - replaces
@@ -3116,6 +3170,33 @@ spec:
                           required:
                             - key
                             - effect
+                      offer:
+                        description: What one of the group's old nodes offered. Kobe waits until a new node offers as much.
+                        type: object
+                        properties:
+                          resources:
+                            type: object
+                            description: The allocatable amount of each extended resource, and of each size of huge pages.
+                            additionalProperties:
+                              type: string
+                          size:
+                            description: The instance type and the number of CPUs. Amounts are compared only between machines of one size.
+                            minLength: 1
+                            maxLength: 128
+                            type: string
+                          requested:
+                            description: The resources that the pods of the node requested.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 32
+                            type: array
+                            items:
+                              description: Name of a resource.
+                              minLength: 1
+                              maxLength: 317
+                              type: string
+                        required:
+                          - resources
+                          - size
                     required:
                       - group
                       - size
@@ -3378,6 +3459,33 @@ spec:
                           minLength: 1
                           maxLength: 334
                           type: string
+                      offer:
+                        description: What the node offered before the change.
+                        type: object
+                        properties:
+                          resources:
+                            type: object
+                            description: The allocatable amount of each extended resource, and of each size of huge pages.
+                            additionalProperties:
+                              type: string
+                          size:
+                            description: The instance type and the number of CPUs. Amounts are compared only between machines of one size.
+                            minLength: 1
+                            maxLength: 128
+                            type: string
+                          requested:
+                            description: The resources that the pods of the node requested.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 32
+                            type: array
+                            items:
+                              description: Name of a resource.
+                              minLength: 1
+                              maxLength: 317
+                              type: string
+                        required:
+                          - resources
+                          - size
                       verified:
                         description: Whether the node has accepted pods and passed its checks since its update.
                         type: boolean

@@ -127,6 +127,17 @@ spec:
                     acceptDamage:
                       description: Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
                       type: boolean
+                    allowLostResources:
+                      description: Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+                      x-kubernetes-list-type: atomic
+                      minItems: 1
+                      maxItems: 64
+                      type: array
+                      items:
+                        description: Name of a resource, such as `nvidia.com/gpu`.
+                        minLength: 1
+                        maxLength: 317
+                        type: string
                     allowNoRoom:
                       description: Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.
                       type: boolean

@@ -138,6 +138,7 @@ const REMEDIES: Readonly<Record<string, Advice>> = {
   PodsNotReady: REPAIR_PODS,
   DamageRemains: 'repair the workload, or add --accept-damage',
   NodeSuspect: 'find out what is wrong with the suspect node, and correct the change',
+  NodeLacksResources: 'check the driver and the device plugin on that node',
   NodeSilent: REPAIR_NODES,
   NodeUnreachable:
     'bring the node back, or delete its Node, because no resume goes on while it is down; if the command reboots nodes late, add --reboots or raise --settle-time',

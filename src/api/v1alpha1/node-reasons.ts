@@ -117,6 +117,8 @@ export const NodeReason = {
   NodeCheckFailing: 'NodeCheckFailing',
   /** A changed node has a new taint or condition that keeps pods away. */
   NodeTakesNoPods: 'NodeTakesNoPods',
+  /** A changed node offers less of an extended resource or of huge pages than it did before. */
+  NodeLacksResources: 'NodeLacksResources',
   /** A Ready node that the operation relies on has stopped renewing its Lease, so it may be down. */
   NodeSilent: 'NodeSilent',
   /** The cluster refuses a write to a Node, for example through an admission policy. */

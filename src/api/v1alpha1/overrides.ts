@@ -8,6 +8,13 @@ export const OverridesSchema = object(
     acceptDamage: optional(
       flag('Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.'),
     ),
+    allowLostResources: optional(
+      list(
+        'Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.',
+        name('Name of a resource, such as `nvidia.com/gpu`.', { maxLength: 317 }),
+        { minItems: 1, maxItems: 64 },
+      ),
+    ),
     allowNoRoom: optional(
       flag(
         'Evict pods even if they fit on no node. Where a drained node returns, Kobe first waits up to five minutes for an autoscaler before it evicts the last Ready pod of a workload.',

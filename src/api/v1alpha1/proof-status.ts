@@ -2,9 +2,11 @@
  * Defines the status fields in which a node operation tracks whether changed nodes still run pods correctly, and which
  * nodes its change may have broken.
  */
+
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, name, object, optional, text, timestamp } from '../field.ts'
 import { LIMIT, MAX_EVICTED, nodeName, uids } from './availability-status.ts'
+import { offerSchema } from './node-offer.ts'
 
 const SuspicionSchema = object('Set when Kobe suspects that its update broke nodes. The operation will fail.', {
   raisedBy: optional(
@@ -52,6 +54,7 @@ const WatchedNodeSchema = object('One node.', {
       { maxItems: MAX_TAINTS },
     ),
   ),
+  offer: optional(offerSchema('What the node offered before the change.')),
   verified: optional(flag('Whether the node has accepted pods and passed its checks since its update.')),
 })
 

@@ -3,9 +3,11 @@
  * replaces nodes. The record is stored before each request and outlives the operation. The next rotation can therefore
  * restore the size of a group that was left with a node too many or too few.
  */
+
 import type { Static } from '@sinclair/typebox'
 import { count, flag, list, name, object, optional, stringMap, text, timestamp } from '../field.ts'
 import { NodeSettingsSchema } from './node-group.ts'
+import { offerSchema } from './node-offer.ts'
 
 const taints = (description: string) =>
   list(
@@ -23,6 +25,7 @@ export const ReplacementSchema = object('A machine that Kobe creates in place of
   providerData: optional(stringMap('What the provider copies from the old machine, such as networks.')),
   labels: optional(stringMap('Labels to copy from the old node.')),
   taints: optional(taints('Taints of the old node. Kobe waits until no other taint keeps pods off the new node.')),
+  offer: optional(offerSchema('What the old node offered. Kobe waits until the new node offers as much.')),
 })
 
 export const SurgeSchema = object('A scaling group that launches replacements.', {
@@ -35,6 +38,9 @@ export const SurgeSchema = object('A scaling group that launches replacements.',
   startedAt: timestamp('Machines launched after this time count as replacements.'),
   taints: optional(
     taints("Taints of the group's old nodes. Kobe waits until no other taint keeps pods off a new node."),
+  ),
+  offer: optional(
+    offerSchema("What one of the group's old nodes offered. Kobe waits until a new node offers as much."),
   ),
 })
 

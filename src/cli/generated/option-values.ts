@@ -12,6 +12,7 @@ export interface OptionValues {
   readonly allUsers?: boolean
   readonly allowApiDowntime?: boolean
   readonly allowLastWorker?: boolean
+  readonly allowLostResource?: readonly string[]
   readonly allowNewTarget?: boolean
   readonly allowNoRoom?: boolean
   readonly allowPendingPods?: boolean

@@ -23,12 +23,20 @@ export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   },
 ]
 
-export const ALLOW_TAINT_OPTION: OptionDefinition = {
-  flags: '--allow-taint <key>',
-  description:
-    'accept a new taint with this key on a changed node, instead of waiting for its removal; may be repeated',
-  repeatable: true,
-}
+/** The options that name what a change is meant to do to a node, and that would otherwise count as a fault. */
+export const INTENDED_CHANGE_OPTIONS: readonly OptionDefinition[] = [
+  {
+    flags: '--allow-taint <key>',
+    description:
+      'accept a new taint with this key on a changed node, instead of waiting for its removal; may be repeated',
+    repeatable: true,
+  },
+  {
+    flags: '--allow-lost-resource <name>',
+    description: 'accept that a changed or new node offers less of this resource, such as a GPU; may be repeated',
+    repeatable: true,
+  },
+]
 
 export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   ...IN_PLACE_OVERRIDE_OPTIONS,
@@ -42,6 +50,7 @@ export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
 export function overridesOf(input: CommandInput): Overrides | undefined {
   const overrides = omitUndefined<Overrides>({
     acceptDamage: input.options.acceptDamage === true || undefined,
+    allowLostResources: givenList(input, 'allowLostResource'),
     allowNoRoom: input.options.allowNoRoom === true || undefined,
     allowPendingPods: input.options.allowPendingPods === true || undefined,
     allowTaints: givenList(input, 'allowTaint'),

@@ -4,7 +4,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
 import { type CommandInput, givenList, type OptionDefinition, pairsOption, stringOption } from '../define-command.ts'
 import { usageError } from '../user-error.ts'
-import { ALLOW_TAINT_OPTION, OVERRIDE_OPTIONS, overridesOf } from './override-options.ts'
+import { INTENDED_CHANGE_OPTIONS, OVERRIDE_OPTIONS, overridesOf } from './override-options.ts'
 import { hasSettings, SETTINGS_OPTIONS, settingsOptions } from './settings-options.ts'
 
 export type RolloutRequest = Input<'planRolloutOfSettings'>['body']
@@ -57,7 +57,7 @@ export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
   },
   ...SCOPE_OPTIONS,
   ...OVERRIDE_OPTIONS,
-  ALLOW_TAINT_OPTION,
+  ...INTENDED_CHANGE_OPTIONS,
 ]
 
 const LABEL_KEY = /^[A-Za-z0-9][\w./-]{0,316}$/

@@ -5468,6 +5468,15 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
+         * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a resource, such as `nvidia.com/gpu`.
+         */
+        allowLostResources?: string[]
+        /**
          * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
@@ -6537,6 +6546,15 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
+         * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a resource, such as `nvidia.com/gpu`.
+         */
+        allowLostResources?: string[]
+        /**
          * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
@@ -7213,6 +7231,15 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
+         * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a resource, such as `nvidia.com/gpu`.
+         */
+        allowLostResources?: string[]
+        /**
          * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
@@ -7317,6 +7344,15 @@ export interface Operations {
          * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
+        /**
+         * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a resource, such as `nvidia.com/gpu`.
+         */
+        allowLostResources?: string[]
         /**
          * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
@@ -8966,6 +9002,15 @@ export interface Operations {
            */
           ignoreLocks?: boolean
           /**
+           * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+           *
+           * @minItems 1
+           * @maxItems 64
+           *
+           * Items: Name of a resource, such as `nvidia.com/gpu`.
+           */
+          allowLostResources?: string[]
+          /**
            * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
            *
            * @minItems 1
@@ -9140,6 +9185,15 @@ export interface Operations {
          * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
+        /**
+         * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a resource, such as `nvidia.com/gpu`.
+         */
+        allowLostResources?: string[]
         /**
          * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
@@ -9824,6 +9878,15 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
+         * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a resource, such as `nvidia.com/gpu`.
+         */
+        allowLostResources?: string[]
+        /**
          * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
@@ -10482,6 +10545,15 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
+         * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a resource, such as `nvidia.com/gpu`.
+         */
+        allowLostResources?: string[]
+        /**
          * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
@@ -11137,6 +11209,15 @@ export interface Operations {
            * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
            */
           ignoreLocks?: boolean
+          /**
+           * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+           *
+           * @minItems 1
+           * @maxItems 64
+           *
+           * Items: Name of a resource, such as `nvidia.com/gpu`.
+           */
+          allowLostResources?: string[]
           /**
            * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
            *
@@ -11821,6 +11902,15 @@ export interface Operations {
            * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
            */
           ignoreLocks?: boolean
+          /**
+           * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+           *
+           * @minItems 1
+           * @maxItems 64
+           *
+           * Items: Name of a resource, such as `nvidia.com/gpu`.
+           */
+          allowLostResources?: string[]
           /**
            * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
            *
@@ -12615,6 +12705,15 @@ export interface Operations {
          * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
+        /**
+         * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a resource, such as `nvidia.com/gpu`.
+         */
+        allowLostResources?: string[]
         /**
          * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
@@ -14435,6 +14534,15 @@ export interface Operations {
            * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
            */
           ignoreLocks?: boolean
+          /**
+           * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+           *
+           * @minItems 1
+           * @maxItems 64
+           *
+           * Items: Name of a resource, such as `nvidia.com/gpu`.
+           */
+          allowLostResources?: string[]
           /**
            * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
            *

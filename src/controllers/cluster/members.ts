@@ -14,6 +14,7 @@ import type { ClusterFacts, ClusterNode, NodeFacts } from '../../core/nodes/mode
 import { guardsOf } from '../../core/nodes/neighbours/guards.ts'
 import type { MachineFacts, ScalingGroupFacts } from '../../core/nodes/provider-facts.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
+import { offerOf } from '../../core/nodes/state/offer.ts'
 import { fits } from '../../core/nodes/state/run-facts.ts'
 import { suspicionOf } from '../../core/nodes/state/suspect.ts'
 import { comparisonOf } from '../../core/nodes/state/version.ts'
@@ -188,6 +189,7 @@ export const idleFacts = memoize((node: Node): NodeFacts => {
     annotations: metadata.annotations,
     conditions: status?.conditions,
     taints: node.spec?.taints,
+    offer: offerOf(node),
     createdAt: metadata.creationTimestamp,
     ready: hasReadyCondition(node),
     bootId: nodeInfo.bootID ?? '',

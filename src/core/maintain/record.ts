@@ -6,6 +6,7 @@
 import type { MakeRoom } from '../../api/v1alpha1/make-room.ts'
 import { DEFAULT_ROOM } from '../../api/v1alpha1/make-room.ts'
 import type { ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
+import type { Offer } from '../../api/v1alpha1/node-offer.ts'
 import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import type { Overrides } from '../../api/v1alpha1/overrides.ts'
@@ -115,6 +116,8 @@ export interface RetiredNode {
   readonly seen?: number
   /** With `--replace`: the taints that the node had, and that its replacement may have too. */
   readonly taints?: readonly string[]
+  /** With `--replace`: what the node offered before its drain. It is dropped once the node has a replacement. */
+  readonly offer?: Offer
   readonly replacedBy?: number
 }
 

@@ -15,6 +15,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isStartingUp } from '../nodes/limits/joining.ts'
 import type { NewNode } from '../nodes/state/in-service.ts'
 import { barrierId, barrierIdsOf, whyNotInService } from '../nodes/state/in-service.ts'
+import { offerOf } from '../nodes/state/offer.ts'
 import { CORDON_TAINT } from '../placement/taints.ts'
 import { type Circumstances, hasSucceeded, type Stage, stageOf } from './command-stage.ts'
 import { currentBootId, idOf, isChosen } from './node-changes.ts'
@@ -78,6 +79,7 @@ const stateOfNew = (node: Node): NewNode => ({
   isCordoned: node.spec?.unschedulable === true,
   taints: node.spec?.taints ?? [],
   conditions: node.status?.conditions ?? [],
+  offer: offerOf(node),
 })
 
 /** Returns the taints that the node's replacement may have too, which include a cordon that somebody else has set. */
@@ -89,8 +91,11 @@ function expectedTaints(node: Node): string[] {
   ]
 }
 
-const whyNoReplacement = ({ options }: RunRecord, { taints = [] }: RetiredNode, node: Node): string | undefined =>
-  whyNotInService(stateOfNew(node), taints, options.overrides)
+const whyNoReplacement = (
+  { options }: RunRecord,
+  { taints = [], offer }: RetiredNode,
+  node: Node,
+): string | undefined => whyNotInService(stateOfNew(node), { taints, offer }, options.overrides)
 
 function whyUnreplaced(record: RunRecord, retired: RetiredNode, nodes: readonly Node[]): string {
   const [node] = candidatesFor(record, retired, nodes)
@@ -111,10 +116,12 @@ export function withStartedRetirement(before: RunRecord, node: Node, nodes: read
   const command = before.commands.get(node.metadata.name)
   if (kind === undefined || command === undefined) return before
   const record = kind.replaces ? withSeenNodes(before, nodes) : before
+  // The node's device plugins have been stopped by now, so its offer is taken from the start of its turn.
+  const { offer } = record.cluster?.operation?.watched?.find(({ name }) => name === node.metadata.name) ?? {}
   const retirement = omitUndefined<RetiredNode>({
     id: idOf(node),
     isEmptied: kind.hasCommand ? undefined : true,
-    ...(kind.replaces && { seen: record.seenAtStart ?? record.seen?.length, taints: expectedTaints(node) }),
+    ...(kind.replaces && { seen: record.seenAtStart ?? record.seen?.length, taints: expectedTaints(node), offer }),
   })
   return withCommand(record, node.metadata.name, { ...command, retirement })
 }
@@ -134,8 +141,9 @@ export function withReplacements(before: RunRecord, nodes: readonly Node[]): Run
     const { retirement } = command
     if (!isFinished(command) || retirement === undefined || !isUnreplaced(retirement)) continue
     const successor = candidatesFor(record, retirement, nodes).find((one) => !whyNoReplacement(before, retirement, one))
-    if (successor !== undefined)
-      record = withCommand(record, name, { ...command, retirement: { ...retirement, replacedBy: idOf(successor) } })
+    if (successor === undefined) continue
+    const replaced = omitUndefined<RetiredNode>({ ...retirement, offer: undefined, replacedBy: idOf(successor) })
+    record = withCommand(record, name, { ...command, retirement: replaced })
   }
   return record
 }

@@ -9,6 +9,7 @@ import type { Taint } from '../../api/builtin/node.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
+import type { Offer } from '../../api/v1alpha1/node-offer.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
 import type { BlockCause, DrainPlan } from '../drain/model.ts'
@@ -73,6 +74,7 @@ export interface NodeFacts {
   readonly conditions?: readonly CoreCondition[]
   readonly createdAt?: string
   readonly taints?: readonly Taint[]
+  readonly offer?: Offer
   readonly ready: boolean
   readonly bootId: string
   readonly kubeletVersion?: string

@@ -4,7 +4,7 @@ import { object, optional, text } from '../../api/field.ts'
 import { OverridesSchema } from '../../api/v1alpha1/overrides.ts'
 import { array } from '../server/schema.ts'
 
-const { allowTaints, discardVolumes, skipHealthChecks, ...flags } = OverridesSchema.properties
+const { allowLostResources, allowTaints, discardVolumes, skipHealthChecks, ...flags } = OverridesSchema.properties
 const names = ({ items, description = '', maxItems = 1 }: typeof discardVolumes) =>
   optional(array(description, items, { minItems: 1, maxItems }))
 
@@ -12,6 +12,7 @@ export const OverridesBody = object(
   'Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.',
   {
     ...flags,
+    allowLostResources: names(allowLostResources),
     allowTaints: names(allowTaints),
     discardVolumes: names(discardVolumes),
     skipHealthChecks: names(skipHealthChecks),

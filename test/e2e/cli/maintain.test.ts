@@ -18,6 +18,7 @@ import {
   expectEnd,
   expectFinished,
   installCli,
+  leftOutOfService,
   startMaintainWorld,
 } from '../../support/harness/maintain-world.ts'
 import { blocksOf, commandsOutside, expectPrinted } from '../../support/harness/manual.ts'
@@ -188,13 +189,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await expectEnd(world.maintain('--command-timeout 3s'), 9, 'its command was ended at --command-timeout')
     expect(world.read('ended')).toBe('yes\n')
     await expectEnd({ ended: world.abort() }, 0, 'worker-1 stays cordoned')
-    expect(world.ran()).toEqual(['worker-1'])
-    expect(await world.leftovers()).toEqual([
-      'worker-1: node.kubernetes.io/exclude-from-external-load-balancers',
-      'worker-1: kobe.kunobi.ninja/excluded-at',
-      'worker-1: kobe.kunobi.ninja/excluded-for',
-      'worker-1: cordon',
-    ])
+    expect([world.ran(), await world.leftovers()]).toEqual([['worker-1'], leftOutOfService('worker-1')])
   })
 
   test('a lost cordon is set again, and the result names the pods that arrived', async () => {

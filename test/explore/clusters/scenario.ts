@@ -11,6 +11,8 @@ export interface App {
   readonly spec?: object
   /** Apps with the same value share one Service. Default: its name. */
   readonly service?: string
+  /** No Service selects it, as is usual for the consumers of a queue. */
+  readonly isUnserved?: true
   /** Apps with the same name share one budget. */
   readonly budget?: { readonly name: string; readonly spec: object; readonly onlyFirstPod?: true }
   /** Its operator closes the budget for this many seconds after each eviction. */

@@ -105,7 +105,7 @@ export class Tenants {
     for (const name of apps.some(({ isConfined }) => isConfined) ? ['worker-1', 'worker-2', 'worker-3'] : [])
       api.patch(NODES, { name }, { metadata: { labels: CROWDED } })
     for (const app of apps) api.create(TYPES[app.kind], renderApp(app))
-    for (const name of new Set(apps.map(({ name, service = name }) => service)))
+    for (const name of new Set(apps.flatMap(({ name, service = name, isUnserved }) => (isUnserved ? [] : service))))
       api.create(SERVICES, { metadata: { name, namespace }, spec: { selector: { service: name } } })
     for (const { name, spec, onlyFirstPod } of new Map(
       apps.flatMap(({ budget }) => (budget ? [[budget.name, budget]] : [])),

@@ -10,7 +10,7 @@ import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
-import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
+import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { demoNodes } from '../../../src/cli/local-kobe/demo-nodes.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
@@ -39,6 +39,12 @@ export async function leftoversIn(client: KubeClient): Promise<string[]> {
   const objects = [await getIfPresent(client, CONFIG_MAPS, RUN_OBJECT), await getIfPresent(client, LEASES, RUN_OBJECT)]
   return [...onNodes, ...objects.flatMap((object) => object?.kind ?? [])]
 }
+
+/** Returns what `leftoversIn` lists for a node that stays cordoned and out of the load balancers after its run. */
+export const leftOutOfService = (node: string): string[] =>
+  [Label.excludeFromLoadBalancers, Annotation.excludedAt, Annotation.excludedFor, 'cordon'].map(
+    (key) => `${node}: ${key}`,
+  )
 
 /** `cli` is the path of the program. The cluster is the context `prod` in `~/.kube/config`. */
 export function createMaintainer(cli: string, kubeconfig: string) {

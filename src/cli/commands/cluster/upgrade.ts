@@ -1,7 +1,7 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { defineCommand, type OptionName, stringOption } from '../../define-command.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
-import { ALLOW_TAINT_OPTION, IN_PLACE_OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
+import { IN_PLACE_OVERRIDE_OPTIONS, INTENDED_CHANGE_OPTIONS } from '../../nodes/override-options.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
 import { budgetOptions, rolloutRequest } from '../../nodes/rollout-options.ts'
 import { usageError } from '../../user-error.ts'
@@ -25,7 +25,7 @@ export const upgradeCommand = defineCommand({
     { flags: '--allow-removed-apis', description: 'skip the check for APIs that the new version no longer serves' },
     { flags: '--allow-new-target', description: 'allow a version other than that of an unfinished upgrade' },
     ...IN_PLACE_OVERRIDE_OPTIONS,
-    ALLOW_TAINT_OPTION,
+    ...INTENDED_CHANGE_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
   ],
   async run(context, input) {

@@ -1,16 +1,18 @@
 /**
- * Records which labels, taints and DaemonSets the new nodes of a rotation are expected to have. They are stored when
+ * Records which labels, taints, resources and DaemonSets the new nodes of a rotation are expected to have. They are stored when
  * the batch starts, because the old nodes may be gone by the time the new ones join.
  */
 
 import type { Taint } from '../../../api/builtin/node.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
-import type { Surge } from '../../../api/v1alpha1/replacement-status.ts'
+import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-status.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { healthyDaemonSets } from '../../placement/daemons.ts'
 import { CORDON_TAINT } from '../../placement/taints.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import { inheritanceOf, lastingTaints } from '../state/inheritance.ts'
 import { isInLedger, type Ledger, replacementRecordOf, surgeOf } from '../state/ledger.ts'
+import { offerBefore } from '../state/offer.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
 export function withExpectations(facts: RunFacts, members: readonly ClusterNode[], { replacements, surges }: Ledger) {
@@ -24,10 +26,11 @@ export function withExpectations(facts: RunFacts, members: readonly ClusterNode[
       const record = replacementRecordOf(observed, predecessor)
       const { labels, taints } = record ?? inheritanceOf(predecessor)
       const expected = taints && [...taints, ...(record ? [] : foreignCordonOf([predecessor]))]
-      return { ...replacement, ...(labels && { labels }), ...(expected && { taints: expected }) }
+      const offer = record ? record.offer : offerBefore(observed.scheduling, predecessor.node)
+      return { ...replacement, ...omitUndefined<Partial<Replacement>>({ labels, taints: expected, offer }) }
     }),
     surges: surges?.map((surge) =>
-      surge.group === members[0]?.group ? { ...surge, taints: taintsOfGroup(observed, surge, members) } : surge,
+      surge.group === members[0]?.group ? withOldNodes(observed, surge, members) : surge,
     ),
     daemonSets: daemonSetsBefore(facts, members),
   }
@@ -37,18 +40,23 @@ export function withExpectations(facts: RunFacts, members: readonly ClusterNode[
 const foreignCordonOf = (members: readonly ClusterNode[]): Taint[] =>
   members.some(({ node }) => node?.cordon === 'foreign' && node.suspect === undefined) ? [CORDON_TAINT] : []
 
-function taintsOfGroup(observed: NodesObserved, surge: Surge, members: readonly ClusterNode[]): Taint[] {
+function withOldNodes(observed: NodesObserved, surge: Surge, members: readonly ClusterNode[]): Surge {
   const { group } = surge
   // A group that surges by itself already has new nodes before its first batch is stored. The surge is applied here, so
   // that those nodes do not count as established.
   const cluster = { ...observed.cluster, status: { ...observed.cluster.status, surges: [surge] } }
   const established = observed.members.filter((member) => member.group === group && !isInLedger({ cluster }, member))
+  const going = members.filter((member) => established.includes(member))
   const taints = [
     ...(surgeOf(observed, group)?.taints ?? []),
     ...established.flatMap(({ node }) => lastingTaints(node)),
-    ...foreignCordonOf(members.filter((member) => established.includes(member))),
+    ...foreignCordonOf(going),
   ]
-  return [...new Map(taints.map(({ key, effect }) => [`${key}:${effect}`, { key, effect }])).values()]
+  return omitUndefined<Surge>({
+    ...surge,
+    taints: [...new Map(taints.map(({ key, effect }) => [`${key}:${effect}`, { key, effect }])).values()],
+    offer: surgeOf(observed, group)?.offer ?? offerBefore(observed.scheduling, going[0]?.node),
+  })
 }
 
 /**

@@ -128,7 +128,9 @@ function faultyNodes(facts: RunFacts, planned: Step): { nodes: readonly WatchedN
     return { nodes, cause: message }
   }
   const isOverdue =
-    reason === NodeReason.NodeTakesNoPods || (facts.batch !== undefined && facts.now >= deadlineOf(facts))
+    reason === NodeReason.NodeTakesNoPods ||
+    reason === NodeReason.NodeLacksResources ||
+    (facts.batch !== undefined && facts.now >= deadlineOf(facts))
   const closed = isOverdue ? closedProblem(facts) : undefined
   return closed && { nodes: closedNodes(facts), cause: closed.message }
 }

@@ -58,12 +58,13 @@ export function frozen(
 
 /**
  * The reasons for waiting that are reported as Info instead of Warning. Even a healthy rollout may wait for pods to
- * start, for PodDisruptionBudgets to update, for start-up taints to go, for its checks, and for replacement nodes.
+ * start, for PodDisruptionBudgets to update, for start-up taints to go, for device plugins, for its checks, and for replacement nodes.
  */
 const ROUTINE: ReadonlySet<NodeReason> = new Set([
   NodeReason.PodsNotReady,
   NodeReason.BudgetClosed,
   NodeReason.NodeTakesNoPods,
+  NodeReason.NodeLacksResources,
   NodeReason.HealthCheckPending,
   NodeReason.RecoveryCheckFailing,
   NodeReason.NodeCheckFailing,

@@ -1,10 +1,12 @@
-/** Decides whether a node takes pods, from its readiness, its cordon, its taints and its conditions. */
+/** Decides whether a node takes pods, from its readiness, its cordon, its taints, its conditions and its resources. */
 
 import type { Taint } from '../../../api/builtin/node.ts'
+import type { Offer } from '../../../api/v1alpha1/node-offer.ts'
 import type { Overrides } from '../../../api/v1alpha1/overrides.ts'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { CORDON_TAINT } from '../../placement/taints.ts'
 import type { NodeFacts } from '../model.ts'
+import { describeLoss, lostResources } from './offer.ts'
 import { allowedTaintKeys } from './overrides.ts'
 
 /** The taint that Kubernetes sets for each node condition, a moment after the condition appears. */
@@ -48,26 +50,31 @@ export const barriersOf = (node: Repellents): Barrier[] =>
 /** Returns the result of `barriersOf` in the stored form `key:effect`. */
 export const barrierIdsOf = (node: Repellents): string[] => barriersOf(node).map(barrierId)
 
-export interface NewNode extends Repellents {
+export interface NewNode extends Repellents, Pick<NodeFacts, 'offer'> {
   readonly ready: boolean
   /** Whether somebody else has cordoned the node. */
   readonly isCordoned: boolean
 }
 
-/**
- * Returns why a replacement node is not in service, as a phrase that follows its name, or undefined if it is.
- * `expected` has the `key:effect` of its predecessor's taints, and of the cordon if somebody else had set one there. If
- * they were not recorded, no taint counts.
- */
+/** What was recorded of a replacement's predecessor. */
+interface Expected {
+  /** The `key:effect` of its taints, and of the cordon if somebody else had set one. If they were not recorded, no taint counts. */
+  readonly taints?: readonly string[] | undefined
+  readonly offer?: Offer | undefined
+}
+
+/** Returns why a replacement node is not in service, as a phrase that follows its name, or undefined if it is. */
 export function whyNotInService(
   node: NewNode,
-  expected: readonly string[] | undefined,
+  { taints, offer }: Expected,
   overrides: Overrides = {},
 ): string | undefined {
   if (!node.ready) return 'is not Ready'
-  if (node.isCordoned && !expected?.includes(barrierId(CORDON_TAINT))) return 'is cordoned'
+  if (node.isCordoned && !taints?.includes(barrierId(CORDON_TAINT))) return 'is cordoned'
   const allowed = allowedTaintKeys(overrides)
   const taint =
-    expected && allBarriers(node).find((one) => !expected.includes(barrierId(one)) && !allowed.includes(one.key))
-  return taint && `has the taint ${barrierId(taint)}, which its predecessor did not have`
+    taints && allBarriers(node).find((one) => !taints.includes(barrierId(one)) && !allowed.includes(one.key))
+  if (taint) return `has the taint ${barrierId(taint)}, which its predecessor did not have`
+  const lost = lostResources(offer, node.offer, overrides)
+  return lost.length === 0 ? undefined : describeLoss(lost)
 }

@@ -114,18 +114,18 @@ export function notInService(view: ClusterView, member: ClusterNode): string | u
 }
 
 /**
- * Returns why a replacement node accepts no pods yet, if so: it is cordoned, has an unexpected taint, or lacks a Ready
- * DaemonSet pod. A new node is Ready long before it can run pods, and with a broken network plugin it never can.
+ * Returns why a replacement node accepts no pods yet, if so: it is cordoned, has an unexpected taint, or lacks a resource
+ * or a Ready DaemonSet pod. A new node is Ready long before it can run pods, and with a broken network plugin it never can.
  */
 function takesNoPods(view: ClusterView, member: ClusterNode, node: NodeFacts): string | undefined {
   if (!isInLedger(view, member)) return undefined
-  const expected = (replacementRecordOf(view, member) ?? surgeOf(view, member.group))?.taints?.map(barrierId)
+  const { taints, offer } = replacementRecordOf(view, member) ?? surgeOf(view, member.group) ?? {}
   const why = whyNotInService(
     { ...node, isCordoned: node.cordon === 'foreign' },
-    expected,
+    { taints: taints?.map(barrierId), offer },
     view.operation?.spec.overrides,
   )
-  if (why !== undefined) return `it takes no pods: it ${why}`
+  if (why !== undefined) return `it ${why}`
   const missing = view.scheduling && missingDaemons(view.scheduling, node.name, view.cluster.status?.daemonSets ?? [])
   return missing?.length ? `it has no Ready pod of DaemonSet ${someOf(missing)}` : undefined
 }

@@ -60,10 +60,11 @@ export function howToAccept(leftovers: readonly Leftover[]): string {
 
 /** Returns one warning for each override, for the plan and for the operation's Events. */
 export function overrideNotes(observed: NodesObserved): Note[] {
-  const { acceptDamage, allowNoRoom, allowPendingPods, allowTaints, discardVolumes, ignoreLocks, skipHealthChecks } =
-    overridesOf(observed)
+  const { acceptDamage, allowLostResources, allowNoRoom, allowPendingPods, allowTaints } = overridesOf(observed)
+  const { discardVolumes, ignoreLocks, skipHealthChecks } = overridesOf(observed)
   return [
     acceptDamage && 'acceptDamage: short workloads and failed hooks of earlier operations are not waited for',
+    allowLostResources && `allowLostResources: changed nodes may offer less of ${allowLostResources.join(', ')}`,
     allowNoRoom &&
       `allowNoRoom: pods are evicted even if they fit on no node${profileOf(observed).leavesNoPod ? ', and the run waits until they have one' : ''}`,
     allowPendingPods &&

@@ -4,7 +4,7 @@ import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../.
 import { DEFAULT_ROOM } from '../../../../api/v1alpha1/make-room.ts'
 import { DEFAULT_JOB_TIMEOUT } from '../../../../api/v1alpha1/managed-cluster.ts'
 import type { OptionDefinition } from '../../../define-command.ts'
-import { ALLOW_TAINT_OPTION, OVERRIDE_OPTIONS } from '../../../nodes/override-options.ts'
+import { INTENDED_CHANGE_OPTIONS, OVERRIDE_OPTIONS } from '../../../nodes/override-options.ts'
 import { budgetOptions, SELECTOR_OPTIONS } from '../../../nodes/rollout-options.ts'
 
 export const RUN_DEFAULTS = { commandTimeout: '1h', nodeTimeout: '30m', settleTime: '90s', reboots: false } as const
@@ -152,5 +152,5 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     description:
       'continue although workers are NotReady, and count them against --max-unavailable, as in repair.unreadyWorkers: CountInGroup',
   },
-  ...[...OVERRIDE_OPTIONS, ALLOW_TAINT_OPTION, { flags: '--if-required', description: '' }].map(adapted),
+  ...[...OVERRIDE_OPTIONS, ...INTENDED_CHANGE_OPTIONS, { flags: '--if-required', description: '' }].map(adapted),
 ]

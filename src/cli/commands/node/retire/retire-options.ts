@@ -30,6 +30,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   '--allow-no-room':
     'evict pods that fit on no node yet, and wait for an autoscaler to add nodes; --make-room avoids that outage',
   '--allow-taint': 'with --replace: new nodes may have a taint with this key; may be repeated',
+  '--allow-lost-resource': 'new or staying nodes may offer less of this resource, such as a GPU; may be repeated',
   '--discard-volume':
     'accept losing the data of this PersistentVolume, or the hostPath folders of the StatefulSet NAMESPACE/NAME, with its node; may be repeated',
 }

@@ -1,6 +1,7 @@
 /**
- * Watches changed and new nodes until they accept pods and pass their per-node health checks. A node's taints are stored
- * when its batch begins, when a new node goes into service, or when a staying node takes a moved pod, so that later taints can be told from them.
+ * Watches changed and new nodes until they accept pods and pass their per-node health checks. A node's taints and
+ * resources are stored when its batch begins, when a new node goes into service, or when a staying node takes a moved pod,
+ * so that later ones can be compared with them.
  */
 
 import { formatTimestamp } from '../../../../api/timestamp.ts'
@@ -13,11 +14,12 @@ import { MAX_TAINTS, type WatchedNode } from '../../../../api/v1alpha1/proof-sta
 import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { someOf } from '../../../../base/some-of.ts'
-import type { ClusterNode, HealthFacts } from '../../model.ts'
+import type { ClusterNode, HealthFacts, NodeFacts } from '../../model.ts'
 import { activeChecks, nodeChecks, resultOfCheck } from '../../state/checks.ts'
 import { isRetried } from '../../state/command.ts'
 import type { Barrier } from '../../state/in-service.ts'
 import { barrierId, barrierIdsOf, barriersOf } from '../../state/in-service.ts'
+import { describeLoss, type LostResource, lostResources, offerBefore } from '../../state/offer.ts'
 import { allowedTaintKeys, overridesOf } from '../../state/overrides.ts'
 import { named, type Problem } from '../../state/problem.ts'
 import { completedRestart } from '../../state/restart.ts'
@@ -40,6 +42,14 @@ function newBarriers(facts: RunFacts, { name, taints = [] }: WatchedNode): Barri
   const allowed = allowedTaintKeys(overridesOf(facts.observed))
   return barriersOf(node).filter((one) => !taints.includes(barrierId(one)) && !allowed.includes(one.key))
 }
+
+export function missingResources(facts: RunFacts, { name, offer }: WatchedNode): LostResource[] {
+  const node = facts.byName.get(name)?.node
+  return node?.ready && facts.requires.readyPods ? lostResources(offer, node.offer, overridesOf(facts.observed)) : []
+}
+
+const isClosed = (facts: RunFacts, watched: WatchedNode): boolean =>
+  newBarriers(facts, watched).length + missingResources(facts, watched).length > 0
 
 /**
  * Returns the nodes that the operation watches. Before its first batch, these are the nodes that the previous operation
@@ -77,11 +87,11 @@ export function lastFinished(facts: RunFacts): WatchedNode[] {
 }
 
 /**
- * Returns the changed nodes that repel pods with a new taint or condition. A node that was verified once counts only
+ * Returns the changed nodes that repel pods with a new taint or condition, or lack a resource. A node that was verified once counts only
  * until the change is proven, because somebody else may taint it later.
  */
 export const closedNodes = (facts: RunFacts): WatchedNode[] =>
-  returnedNodes(facts).filter((one) => (!one.verified || lacksProof(facts)) && newBarriers(facts, one).length > 0)
+  returnedNodes(facts).filter((one) => (!one.verified || lacksProof(facts)) && isClosed(facts, one))
 
 export const closedProblem = (facts: RunFacts): Problem | undefined => problemOfClosed(facts, closedNodes(facts))
 
@@ -89,7 +99,7 @@ export const closedProblem = (facts: RunFacts): Problem | undefined => problemOf
 export function describeClosedFailures(facts: RunFacts): string[] {
   const failed = watchedIn(facts.lock, facts.observed.cluster).filter((one) => {
     const { failed, stopRequestedAt, upgrade } = facts.entries.get(one.name) ?? {}
-    return failed && (stopRequestedAt ?? upgrade) && newBarriers(facts, one).length > 0
+    return failed && (stopRequestedAt ?? upgrade) && isClosed(facts, one)
   })
   return [problemOfClosed(facts, failed)?.message ?? []].flat()
 }
@@ -98,7 +108,10 @@ function problemOfClosed(facts: RunFacts, closed: readonly WatchedNode[]): Probl
   const barriers = [
     ...new Map(closed.flatMap((one) => newBarriers(facts, one)).map((one) => [barrierId(one), one])).values(),
   ]
-  if (barriers[0] === undefined) return undefined
+  if (barriers[0] === undefined) {
+    const losses = closed.map((one) => `since the change, ${one.name} ${describeLoss(missingResources(facts, one))}`)
+    return closed.length === 0 ? undefined : { reason: NodeReason.NodeLacksResources, message: someOf(losses) }
+  }
   const causes = barriers.map((one) =>
     one.condition ? `the condition ${one.condition}` : `the taint ${barrierId(one)}`,
   )
@@ -119,7 +132,7 @@ export function openNodeChecks(
 }
 
 const isSound = (facts: RunFacts, watched: WatchedNode): boolean =>
-  newBarriers(facts, watched).length === 0 && openNodeChecks(facts, watched).length === 0
+  !isClosed(facts, watched) && openNodeChecks(facts, watched).length === 0
 
 export const isOutOfService = (member: ClusterNode): boolean =>
   isSuspect(member) || !isServing(member) || member.node?.keepsCordon === true
@@ -144,28 +157,39 @@ function stillWatched(facts: RunFacts, stored: readonly WatchedNode[]): WatchedN
   })
 }
 
-/** Returns `status.operation.watched` for a new batch of these nodes, which records their taints before the change. */
+type NodeBaseline = Pick<WatchedNode, 'taints' | 'offer'>
+
+const stateBefore = ({ observed }: RunFacts, node: NodeFacts | undefined): NodeBaseline =>
+  omitUndefined<NodeBaseline>({
+    taints: bounded(barrierIdsOf(node ?? {}), MAX_TAINTS),
+    offer: offerBefore(observed.scheduling, node),
+  })
+
+/**
+ * Returns `status.operation.watched` for a new batch of these nodes, which records their state before the change. A
+ * node that a user's command replaces is recorded too, because its replacement has to offer as much.
+ */
 export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): WatchedNode[] {
-  const { fate } = facts.profile
+  const { fate, launchesMachines } = facts.profile
   const stored = watchedIn(facts.lock, facts.observed.cluster)
   const earlier = stillWatched(facts, stored).filter(({ name }) => !members.some((member) => member.name === name))
-  const claimed = (fate === 'Returns' ? members : []).flatMap((member) => {
+  const claimed = (fate === 'Removed' || launchesMachines ? [] : members).flatMap((member) => {
     const { name, node } = member
     if (node === undefined) return []
     const previous = isUnsettled(member) ? stored.find((one) => one.name === name) : undefined
-    const taints = previous ? previous.taints : bounded(barrierIdsOf(node), MAX_TAINTS)
-    return omitUndefined<WatchedNode>({ name, claimedAt: formatTimestamp(facts.now), taints })
+    const { taints, offer } = previous ?? stateBefore(facts, node)
+    if (fate === 'Replaced' && offer === undefined) return []
+    return omitUndefined<WatchedNode>({ name, claimedAt: formatTimestamp(facts.now), taints, offer })
   })
   return [...earlier.slice(-MAX_RECORDED), ...claimed]
 }
 
-/** Returns the `status.operation.watched` with these new or staying nodes, whose present taints are accepted. */
-export function watchedWithNew({ lock, batch, observed }: RunFacts, members: readonly ClusterNode[]): WatchedNode[] {
+/** Returns the `status.operation.watched` with these new or staying nodes, whose present taints and resources are accepted. */
+export function watchedWithNew(facts: RunFacts, members: readonly ClusterNode[]): WatchedNode[] {
+  const { lock, batch, observed } = facts
   const earlier = watchedIn(lock, observed.cluster).filter(({ name }) => !members.some((one) => one.name === name))
   const claimedAt = batch?.startedAt ?? lock.startedAt
-  const added = members.map(({ name, node = {} }) =>
-    omitUndefined<WatchedNode>({ name, claimedAt, taints: bounded(barrierIdsOf(node), MAX_TAINTS) }),
-  )
+  const added = members.map(({ name, node }) => ({ name, claimedAt, ...stateBefore(facts, node) }))
   return [...earlier, ...added].slice(-MAX_EVICTED)
 }
 
