@@ -234,6 +234,16 @@ export const BATCH_FIELDS = {
       workload: name('UID of its workload.', { maxLength: 64 }),
     }),
   ),
+  earlyTrials: optional(
+    list(
+      'In a retirement, the pods that move from later nodes so that their workloads are tried in the same soak.',
+      object('One pod.', {
+        pod: name('UID of the pod.', { maxLength: 64 }),
+        controller: name('UID of its controller.', { maxLength: 64 }),
+      }),
+      LIMIT,
+    ),
+  ),
   soakSeconds: optional(
     count(
       "Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`, or for an autoscaler.",

@@ -154,6 +154,8 @@ export const Annotation = {
   karpenterGuardBy: `${GROUP}/karpenter-guard-by`,
   /** The ManagedCluster that keeps a Node cordoned, because a change by one of its operations has probably broken the node. */
   suspectedBy: `${GROUP}/suspected-by`,
+  /** Set with `suspectedBy`: the taints, resources and unready DaemonSets of the Node before that change, with which a repair is compared. */
+  beforeChange: `${GROUP}/before-change`,
   /** Anybody can set this annotation on a Node to request a restart. Kobe removes it after the restart. */
   restartRequired: `${GROUP}/restart-required`,
   /** The ID of the last rolling restart that a Node has completed. */

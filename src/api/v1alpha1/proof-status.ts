@@ -12,7 +12,7 @@ const SuspicionSchema = object('Set when Kobe suspects that its update broke nod
   raisedBy: optional(
     choice(
       ['Node', 'ServiceCheck'],
-      'Why Kobe suspects that its update broke nodes. `Node`: the nodes accept no pods or fail a node check. `ServiceCheck`: a `Service` health check fails. Absent: pods fail on the updated nodes.',
+      'Why Kobe suspects that its update broke nodes. `Node`: the nodes accept no pods, lack a resource, do not run a DaemonSet or fail a node check. `ServiceCheck`: a `Service` health check fails. Absent: pods fail on the updated nodes.',
     ),
   ),
   nodes: list('The nodes that the change seems to have broken.', nodeName, LIMIT),
@@ -31,10 +31,13 @@ const SuspicionSchema = object('Set when Kobe suspects that its update broke nod
     count('How long the failing pods ran before their last crash. If their times differ, this is the longest.'),
   ),
   movingSince: optional(timestamp('When Kobe began to move the failing pods to other nodes.')),
+  lacksUnchangedNode: optional(
+    flag('Whether no unchanged node can take the failing pods, so that Kobe tests only one of the changed nodes.'),
+  ),
   culprit: optional(
     choice(
-      ['Nodes', 'Workloads', 'Drain'],
-      'What probably made the pods fail. `Nodes`: the changed nodes, because the pods work on other nodes. `Workloads`: the pods themselves, because they fail there too. `Drain`: the drain, because they recovered without being moved.',
+      ['Nodes', 'Workloads', 'Drain', 'Unclear'],
+      'What probably made the pods fail. `Nodes`: the changed nodes, because the pods work on other nodes. `Workloads`: the pods themselves, because they fail there too. `Drain`: the drain, because they recovered without being moved. `Unclear`: either the nodes or the pods, because they fail on several changed nodes and no unchanged one can take them.',
     ),
   ),
   culpritSince: optional(timestamp('When `culprit` got its current value.')),
@@ -55,6 +58,9 @@ const WatchedNodeSchema = object('One node.', {
     ),
   ),
   offer: optional(offerSchema('What the node offered before the change.')),
+  failedControllers: optional(
+    uids('The controllers whose pods failed on the node after an earlier change. They are tried first.'),
+  ),
   verified: optional(flag('Whether the node has accepted pods and passed its checks since its update.')),
 })
 
@@ -121,6 +127,14 @@ export const PROOF_FIELDS = {
     flag('Whether the `Service` health checks kept passing after pods moved to an updated node.'),
   ),
   failingSince: optional(timestamp('When moved pods began to fail on changed nodes.')),
+  failingDaemons: optional(
+    keyedList(
+      'The changed or new nodes on which the pod of a DaemonSet fails.',
+      object('One node.', { name: nodeName, since: timestamp('When the pod began to fail.') }),
+      ['name'],
+      LIMIT,
+    ),
+  ),
   suspicion: optional(SuspicionSchema),
 }
 

@@ -16,7 +16,7 @@ import type { MachineFacts, ScalingGroupFacts } from '../../core/nodes/provider-
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { offerOf } from '../../core/nodes/state/offer.ts'
 import { fits } from '../../core/nodes/state/run-facts.ts'
-import { suspicionOf } from '../../core/nodes/state/suspect.ts'
+import { beforeChangeOf, suspicionOf } from '../../core/nodes/state/suspect.ts'
 import { comparisonOf } from '../../core/nodes/state/version.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { foreignOwnerOf, isInMaintenance, markOwnerOf, marksOf } from './node-mark.ts'
@@ -217,7 +217,16 @@ function nodeFacts(
   const suspect = suspicionOf(node, objectKey(cluster))
   if (owned.cordon === 'none' && (suspect ?? owned.mark ?? keepsCordon ?? holdsOperator) === undefined)
     return idleFacts(node)
-  return omitUndefined({ ...idleFacts(node), ...owned, inMaintenance, keepsCordon, holdsOperator, suspect })
+  const beforeChange = suspect === 'Cordoned' ? beforeChangeOf(node) : undefined
+  return omitUndefined({
+    ...idleFacts(node),
+    ...owned,
+    inMaintenance,
+    keepsCordon,
+    holdsOperator,
+    suspect,
+    beforeChange,
+  })
 }
 
 function ownership(

@@ -30,15 +30,7 @@ export function changeOf(marks: Marks, action: NodeWrite, now: number): NodeChan
     case 'ReleaseNode':
       return released(marks, action, now)
     case 'SuspectNode':
-      return (
-        {
-          Cordon: { annotations: { [Annotation.suspectedBy]: marks.owner }, spec: { unschedulable: true } },
-          Uncordon: { annotations: { [Annotation.suspectedBy]: null }, spec: { unschedulable: null } },
-          Forget: { annotations: { [Annotation.suspectedBy]: null } },
-          Close: { spec: { unschedulable: true } },
-          Repeat: { annotations: { [Annotation.restartId]: null } },
-        } as const
-      )[action.change]
+      return suspected(marks, action)
     case 'LabelNode':
       return { labels: action.rotation ? { [Label.rotation]: action.rotation } : {}, spec: { taints: action.taints } }
     case 'CarryOver':
@@ -46,6 +38,22 @@ export function changeOf(marks: Marks, action: NodeWrite, now: number): NodeChan
     default:
       return assertNever(action)
   }
+}
+
+function suspected(marks: Marks, { change, beforeChange }: Extract<NodeAction, { kind: 'SuspectNode' }>): NodeChange {
+  const suspicion = {
+    [Annotation.suspectedBy]: marks.owner,
+    [Annotation.beforeChange]: beforeChange === undefined ? null : JSON.stringify(beforeChange),
+  }
+  const cleared = { [Annotation.suspectedBy]: null, [Annotation.beforeChange]: null }
+  const changes: Record<typeof change, NodeChange> = {
+    Cordon: { annotations: suspicion, spec: { unschedulable: true } },
+    Uncordon: { annotations: cleared, spec: { unschedulable: null } },
+    Forget: { annotations: cleared },
+    Close: { spec: { unschedulable: true } },
+    Repeat: { annotations: { [Annotation.restartId]: null } },
+  }
+  return changes[change]
 }
 
 function released(marks: Marks, action: Extract<NodeAction, { kind: 'ReleaseNode' }>, now: number): NodeChange {

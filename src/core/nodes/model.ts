@@ -12,6 +12,7 @@ import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluste
 import type { Offer } from '../../api/v1alpha1/node-offer.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
+import type { WatchedNode } from '../../api/v1alpha1/proof-status.ts'
 import type { BlockCause, DrainPlan } from '../drain/model.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
 import type { HookFacts } from './hook-facts.ts'
@@ -63,6 +64,12 @@ export interface NodeGuards {
   readonly excludedFor?: readonly string[] | undefined
 }
 
+/** What a suspect node was like before the change that has probably broken it. The Node stores it, so that it outlasts the operation. */
+export interface BeforeChange extends Pick<WatchedNode, 'taints' | 'offer' | 'failedControllers'> {
+  /** The UIDs of the DaemonSets that had no Ready pod on the node. */
+  readonly unreadyDaemons?: string[]
+}
+
 export interface NodeFacts {
   readonly name: string
   readonly uid: string
@@ -92,6 +99,7 @@ export interface NodeFacts {
    * ordinary release of the node leaves it in place.
    */
   readonly suspect?: 'Cordoned' | 'UncordonedByHand'
+  readonly beforeChange?: BeforeChange
   /** Who has excluded the node from load balancers and protected it from autoscalers. The field is absent if that was not observed. */
   readonly guards?: NodeGuards
   /**

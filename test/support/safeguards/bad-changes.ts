@@ -116,8 +116,7 @@ export const BAD_CHANGES = {
   'pods crash within the default soak': {
     apps: [WEB],
     begin: onTargets({ 'crash-after': '25s' }),
-    // Where nodes return, the default soak is a share of a batch's duration, which may be too short to find this.
-    expects: (way) => (way.fate === 'returns' ? { ends: 'either' } : failsTrial(way)),
+    expects: failsTrial,
   },
   'pods crash on targets, and one already did before': {
     chosen: 4,

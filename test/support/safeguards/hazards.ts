@@ -3,6 +3,7 @@
 import { AUTOSCALERS } from './autoscalers.ts'
 import { BAD_CHANGES } from './bad-changes.ts'
 import { deployment, type Hazard } from './hazard.ts'
+import { HIDDEN_CHANGES } from './hidden-changes.ts'
 import { INTERRUPTIONS } from './interruptions.ts'
 import { LOAD_BALANCERS } from './load-balancers.ts'
 import { MACHINES } from './machines.ts'
@@ -16,6 +17,7 @@ export const HAZARDS = {
     expects: () => ({ ends: 'succeeds', keeps: { web: 1 } }),
   },
   ...BAD_CHANGES,
+  ...HIDDEN_CHANGES,
   ...PLACEMENT,
   ...WORKLOADS,
   ...MACHINES,

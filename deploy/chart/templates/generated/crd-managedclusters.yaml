@@ -1876,6 +1876,28 @@ spec:
                           required:
                             - pod
                             - workload
+                        earlyTrials:
+                          description: In a retirement, the pods that move from later nodes so that their workloads are tried in the same soak.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: One pod.
+                            type: object
+                            properties:
+                              pod:
+                                description: UID of the pod.
+                                minLength: 1
+                                maxLength: 64
+                                type: string
+                              controller:
+                                description: UID of its controller.
+                                minLength: 1
+                                maxLength: 64
+                                type: string
+                            required:
+                              - pod
+                              - controller
                         soakSeconds:
                           description: Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`, or for an autoscaler.
                           format: int32
@@ -2753,6 +2775,16 @@ spec:
                             required:
                               - resources
                               - size
+                          failedControllers:
+                            description: The controllers whose pods failed on the node after an earlier change. They are tried first.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 500
+                            type: array
+                            items:
+                              description: Its UID.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
                           verified:
                             description: Whether the node has accepted pods and passed its checks since its update.
                             type: boolean
@@ -2808,6 +2840,29 @@ spec:
                       description: When moved pods began to fail on changed nodes.
                       format: date-time
                       type: string
+                    failingDaemons:
+                      description: The changed or new nodes on which the pod of a DaemonSet fails.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One node.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the node.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          since:
+                            description: When the pod began to fail.
+                            format: date-time
+                            type: string
+                        required:
+                          - name
+                          - since
                     suspicion:
                       description: Set when Kobe suspects that its update broke nodes. The operation will fail.
                       type: object
@@ -2817,7 +2872,7 @@ spec:
                           enum:
                             - Node
                             - ServiceCheck
-                          description: "Why Kobe suspects that its update broke nodes. `Node`: the nodes accept no pods or fail a node check. `ServiceCheck`: a `Service` health check fails. Absent: pods fail on the updated nodes."
+                          description: "Why Kobe suspects that its update broke nodes. `Node`: the nodes accept no pods, lack a resource, do not run a DaemonSet or fail a node check. `ServiceCheck`: a `Service` health check fails. Absent: pods fail on the updated nodes."
                         nodes:
                           description: The nodes that the change seems to have broken.
                           x-kubernetes-list-type: atomic
@@ -2866,13 +2921,17 @@ spec:
                           description: When Kobe began to move the failing pods to other nodes.
                           format: date-time
                           type: string
+                        lacksUnchangedNode:
+                          description: Whether no unchanged node can take the failing pods, so that Kobe tests only one of the changed nodes.
+                          type: boolean
                         culprit:
                           type: string
                           enum:
                             - Nodes
                             - Workloads
                             - Drain
-                          description: "What probably made the pods fail. `Nodes`: the changed nodes, because the pods work on other nodes. `Workloads`: the pods themselves, because they fail there too. `Drain`: the drain, because they recovered without being moved."
+                            - Unclear
+                          description: "What probably made the pods fail. `Nodes`: the changed nodes, because the pods work on other nodes. `Workloads`: the pods themselves, because they fail there too. `Drain`: the drain, because they recovered without being moved. `Unclear`: either the nodes or the pods, because they fail on several changed nodes and no unchanged one can take them."
                         culpritSince:
                           description: When `culprit` got its current value.
                           format: date-time
@@ -3494,6 +3553,16 @@ spec:
                         required:
                           - resources
                           - size
+                      failedControllers:
+                        description: The controllers whose pods failed on the node after an earlier change. They are tried first.
+                        x-kubernetes-list-type: atomic
+                        maxItems: 500
+                        type: array
+                        items:
+                          description: Its UID.
+                          minLength: 1
+                          maxLength: 64
+                          type: string
                       verified:
                         description: Whether the node has accepted pods and passed its checks since its update.
                         type: boolean

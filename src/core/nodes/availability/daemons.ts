@@ -34,7 +34,7 @@ import {
 } from './workloads.ts'
 
 /** The maximum number of nodes from earlier batches whose DaemonSet pods are still watched. */
-const KEPT_NODES = 50
+export const KEPT_NODES = 50
 
 /**
  * Returns the DaemonSets whose pods an operation waits for. Kobe's own are left out, because their pods use readiness
@@ -45,7 +45,7 @@ export const awaitedDaemonSets = ({ observed }: RunFacts): DaemonSet[] =>
     (set) => !isDeleting(set) && !optsOut(set) && set.metadata.labels?.[Label.managedBy] !== OPERATOR_NAME,
   )
 
-const podsOfSet = (pods: readonly TrimmedPod[], { metadata }: DaemonSet): TrimmedPod[] =>
+export const podsOfSet = (pods: readonly TrimmedPod[], { metadata }: DaemonSet): TrimmedPod[] =>
   pods.filter((pod) => controllerOf(pod)?.uid === metadata.uid && isLive(pod))
 
 const startsOf = ({ status }: TrimmedPod): string[] =>
@@ -73,13 +73,18 @@ export function absentDaemons(
 export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): OperationLock['daemons'] {
   const { daemons } = facts.lock
   const awaited = awaitedDaemonSets(facts)
-  if (facts.profile.endedBy === 'Provider' || awaited.length === 0) return daemons
+  const { fate, endedBy } = facts.profile
+  if ((fate === 'Removed' && endedBy === 'Provider') || awaited.length === 0) return daemons
   const sets = new Set(daemons?.sets)
-  const nodes = members.filter(isServing).map(({ name }) => {
-    const pods = podsOn(facts, name).filter((pod) => belongsToNode(pod) && isReadyPod(facts, pod))
+  const nodes = members.filter(isServing).map(({ name, node }) => {
+    // A suspect node has to get back the DaemonSets that it had before the change that broke it.
+    const { beforeChange } = node ?? {}
+    const pods = podsOn(facts, name).filter((pod) => belongsToNode(pod) && (beforeChange || isReadyPod(facts, pod)))
     for (const set of awaited) if (podsOfSet(pods, set).length > 0) sets.add(set.metadata.uid)
     const isSteady = (pod: TrimmedPod): boolean => isReadyPod(facts, pod) && !isFlapping(pod, facts.now)
-    const unready = absentDaemons(facts, name, awaited, isSteady).map(({ metadata }) => metadata.uid)
+    const unready = absentDaemons(facts, name, awaited, isSteady)
+      .map(({ metadata }) => metadata.uid)
+      .filter((uid) => beforeChange === undefined || beforeChange.unreadyDaemons?.includes(uid))
     const lastStart = pods.flatMap(startsOf).sort().at(-1)
     return omitUndefined<DaemonNode>({ name, lastStart, unready: unready.length === 0 ? undefined : unready })
   })
@@ -127,7 +132,7 @@ function isExcused(facts: RunFacts, set: DaemonSet, { name, unready }: DaemonNod
 }
 
 /** Returns the pod without the container exits that the node's shutdown caused, so that they do not count as crashes. */
-function withoutShutdown({ lastStart = '' }: DaemonNode, pod: TrimmedPod): TrimmedPod {
+export function withoutShutdown({ lastStart = '' }: DaemonNode, pod: TrimmedPod): TrimmedPod {
   const containerStatuses = containerStatusesOf(pod).map(({ lastState = {}, ...container }) =>
     (lastState.terminated?.startedAt ?? '') > lastStart ? { ...container, lastState } : container,
   )
@@ -152,20 +157,45 @@ function isBack(facts: RunFacts, record: DaemonNode, pod: TrimmedPod): boolean {
   return startsOf(pod).every((startedAt) => startedAt > lastStart || startedAt >= stoppedAt)
 }
 
-/** Returns the DaemonSets that are not Ready again on the recorded nodes that `concerns` selects. */
-export function lostDaemons(
-  facts: RunFacts,
-  concerns: (node: string) => boolean,
-): { set: DaemonSet; node: DaemonNode }[] {
-  const { sets = [], nodes = [] } = facts.lock.daemons ?? {}
-  const awaited = awaitedDaemonSets(facts).filter(({ metadata }) => sets.includes(metadata.uid))
-  return nodes
-    .filter(({ name }) => concerns(name) && facts.byName.get(name)?.node?.ready)
-    .flatMap((record) => {
-      const expected = awaited.filter((set) => !isExcused(facts, set, record))
-      const absent = absentDaemons(facts, record.name, expected, (pod) => isBack(facts, record, pod))
-      return absent.map((set) => ({ set, node: record }))
-    })
+export interface LostDaemon {
+  readonly set: DaemonSet
+  readonly node: DaemonNode
+}
+
+/** Returns the DaemonSets that have to be Ready on the node, because they were before and nothing excuses them. */
+export const expectedDaemons = (facts: RunFacts, record: DaemonNode): DaemonSet[] =>
+  facts.byName.get(record.name)?.node?.ready
+    ? awaitedDaemonSets(facts).filter(
+        (set) => facts.lock.daemons?.sets.includes(set.metadata.uid) && !isExcused(facts, set, record),
+      )
+    : []
+
+export const daemonsLostOn = (facts: RunFacts, node: DaemonNode): LostDaemon[] =>
+  absentDaemons(facts, node.name, expectedDaemons(facts, node), (pod) => isBack(facts, node, pod)).map((set) => ({
+    set,
+    node,
+  }))
+
+/**
+ * Returns the DaemonSets that are not Ready again on the recorded nodes that `concerns` selects. A rotation records its
+ * old nodes only to know what the new ones have to run.
+ */
+export const lostDaemons = (facts: RunFacts, concerns: (node: string) => boolean): LostDaemon[] =>
+  ((!facts.profile.launchesMachines && facts.lock.daemons?.nodes) || [])
+    .filter(({ name }) => concerns(name))
+    .flatMap((record) => daemonsLostOn(facts, record))
+
+export function problemOfDaemons(facts: RunFacts, lost: readonly LostDaemon[]): Problem | undefined {
+  const again = facts.profile.fate === 'Returns' ? ' again' : ''
+  const causes = lost.map(({ set, node }) => {
+    const [pod] = podsOfSet(podsOn(facts, node.name), set)
+    const why =
+      pod === undefined
+        ? 'it has no pod there'
+        : `${podName(pod)}: ${failureOf(withoutShutdown(node, pod), facts.now) ?? 'not Ready'}`
+    return `${nameWithKind('DaemonSet', set)} is not Ready${again} on ${node.name} (${why})`
+  })
+  return lost.length === 0 ? undefined : { reason: NodeReason.DaemonSetsNotReady, message: someOf(causes) }
 }
 
 /**
@@ -176,16 +206,7 @@ export function daemonsProblem(
   facts: RunFacts,
   concerns = (node: string): boolean => !facts.entries.has(node),
 ): Problem | undefined {
-  if (!facts.requires.readyPods) return undefined
-  const lost = lostDaemons(facts, concerns).map(({ set, node }) => {
-    const [pod] = podsOfSet(podsOn(facts, node.name), set)
-    const why =
-      pod === undefined
-        ? 'it has no pod there'
-        : `${podName(pod)}: ${failureOf(withoutShutdown(node, pod), facts.now) ?? 'not Ready'}`
-    return `${nameWithKind('DaemonSet', set)} is not Ready again on ${node.name} (${why})`
-  })
-  return lost.length === 0 ? undefined : { reason: NodeReason.DaemonSetsNotReady, message: someOf(lost) }
+  return facts.requires.readyPods ? problemOfDaemons(facts, lostDaemons(facts, concerns)) : undefined
 }
 
 const generationOfPod = ({ metadata }: TrimmedPod): number => Number(metadata.labels?.['pod-template-generation'] ?? 0)

@@ -19,7 +19,7 @@
  * 4. Its budget allowed evictions earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
  * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands. A pod that its successor
  *    will preempt counts as evicted too (`kept-by-sets.ts`).
- * 6. Its workload is served and has not been tried on a target, and another of its pods moves or soaks (`proof/`).
+ * 6. Its workload is served or replicated and has not been tried on a target, and another of its pods moves or soaks (`proof/`).
  * 7. Moved pods fail on targets, or the first of them has yet to stay Ready there for the soak time.
  * 8. The room that Kobe has asked an autoscaler for does not exist yet (`kept-for-room.ts`).
  *
@@ -71,17 +71,20 @@ import { keptForRoom } from './kept-for-room.ts'
 import { setsOf } from './pod-sets.ts'
 import { keptForProof, keptWhileUntried } from './proof/kept-pods.ts'
 import { soakingPod } from './proof/proof.ts'
+import { dueEarlyTrials } from './proof/untried.ts'
 import { hasRestartUnderWay, keptByDrain } from './start-first.ts'
 import { lastStartFirstPods, laterMembers, oneAtATime, protectedPods, webhooksLast } from './test-rules.ts'
-import { isEndpoint, leavingWorkloads, nodeNameOf, podsOfTestedControllers } from './workloads.ts'
+import { isEndpoint, leavingWorkloads, nodeNameOf, podsOfTestedControllers, workloadOfPod } from './workloads.ts'
 
-type Purpose = 'Drain' | 'TestChange' | 'MoveFailingPod' | 'StopDaemon'
+type Purpose = 'Drain' | 'EarlyTrial' | 'TestChange' | 'MoveFailingPod' | 'StopDaemon'
 
 const EXEMPT: Rule = () => []
 
 /** A failing pod serves nobody, and a DaemonSet's pod goes down with its machine anyway. Only their budgets protect them. */
 const rule = (Drain: Rule, TestChange: Rule): Record<Purpose, Rule> => ({
   Drain,
+  // Like the test of a change, an early trial moves Ready pods from nodes outside of the batch.
+  EarlyTrial: TestChange,
   TestChange,
   MoveFailingPod: EXEMPT,
   StopDaemon: EXEMPT,
@@ -156,7 +159,8 @@ export function podsReliedOn(facts: RunFacts, evicted: ReadonlySet<string>): Tri
   const staying = [...new Set(going.flatMap((pod) => setsOf(facts, pod)))].flatMap(({ ready, mustStay, floor }) =>
     ready.filter((pod) => !isEvicted(pod)).slice(0, Math.max(mustStay, floor?.count ?? 0)),
   )
-  // The test of a changed node evicts Ready pods outside of any drain, and relies on the other replicas meanwhile.
-  const siblings = podsOfTestedControllers(facts).filter(isEndpoint)
+  // The test of a changed node and an early trial evict Ready pods outside of any drain, and rely on the other replicas meanwhile.
+  const early = dueEarlyTrials(facts).flatMap((pod) => workloadOfPod(facts, pod)?.pods ?? [])
+  const siblings = [...podsOfTestedControllers(facts), ...early].filter(isEndpoint)
   return [...new Set([...staying, ...siblings].concat(soakingPod(facts) ?? []))]
 }

@@ -141,7 +141,7 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
 }
 
 /**
- * Puts the nodes with the most untried workloads first, so that every served workload meets the change early. Without a
+ * Puts the nodes with the most untried workloads first, so that every workload meets the change early. Without a
  * target, their pods would only move to other old nodes, so the order stays as it is.
  */
 function untriedFirst(facts: RunFacts, members: readonly ClusterNode[]): readonly ClusterNode[] {

@@ -53,17 +53,3 @@ function nodesLackingDaemons(facts: RunFacts): { node: string; sets: string[] }[
     .map((node) => ({ node, sets: missingDaemons(scheduling, node, names) }))
     .filter((one) => one.sets.length > 0)
 }
-
-/**
- * Describes the new nodes that take pods although a DaemonSet is not Ready on them. No operation cordons a node for a
- * DaemonSet, so the user has to learn that pods can still land there.
- */
-export function describeOpenReplacements(facts: RunFacts): string[] {
-  if (facts.profile.fate !== 'Replaced' || facts.profile.launchesMachines) return []
-  return nodesLackingDaemons(facts).flatMap(({ node, sets }) => {
-    const { ready, cordon } = facts.byName.get(node)?.node ?? {}
-    return ready && cordon === 'none'
-      ? `${node}: it takes pods without a Ready pod of DaemonSet ${someOf(sets)}: run \`kubectl cordon ${node}\` to keep them off, and uncordon it once it is repaired`
-      : []
-  })
-}

@@ -1,6 +1,6 @@
 /**
  * Finds what makes an operation wait although every node and pod is Ready. Examples are a kubelet that has stopped
- * renewing its Lease, a changed node with a new taint or condition that keeps pods away, and the user's health checks.
+ * renewing its Lease, a changed node that repels pods, lacks a resource or fails a DaemonSet, and the user's health checks.
  */
 
 import { parseDuration } from '../../../api/duration.ts'
@@ -8,6 +8,7 @@ import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../a
 import type { NodeHealthCheck } from '../../../api/v1alpha1/health-check.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { hasDisplacedPods, isEvicting } from '../availability/evicted-pods.ts'
+import { failingDaemonsProblem } from '../availability/proof/failing-daemons.ts'
 import { silenceProblem } from '../availability/proof/live-nodes.ts'
 import { hasPodsWaitingForBatch } from '../availability/proof/proof.ts'
 import {
@@ -105,6 +106,7 @@ export const signalProblems = (facts: RunFacts): TimedProblem[] =>
     replacementProblem(facts),
     silenceProblem(facts),
     closedProblem(facts),
+    failingDaemonsProblem(facts),
     serviceProblem(facts),
     ...recoveryProblems(facts),
   ].filter((problem) => problem !== undefined)

@@ -11,7 +11,7 @@ import type { Steps } from '../../../base/steps.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
-import { hasTrials, isServed } from '../availability/proof/untried.ts'
+import { getsTrial, hasTrials } from '../availability/proof/untried.ts'
 import { findWorkload } from '../availability/workloads.ts'
 import { type BatchSelection, pickBatch, type Work } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
@@ -76,22 +76,29 @@ export function limitNotes(batches: readonly Pick<PredictedBatch, 'members' | 'i
   return length === 0 ? [] : [note(NodeReason.NoData, message, 'Warning')]
 }
 
-/** Returns a note that says by which batch every served workload on the batches' nodes is expected to have met the change. */
+/** Returns a note that says by which batch the moved workloads are expected to have met the change, and which get no trial. */
 export function trialNotes(facts: RunFacts, batches: readonly PredictedBatch[]): Note[] {
   if (!hasTrials(facts) || isForced(facts) || batches.some(({ isBeyondLimit }) => isBeyondLimit)) return []
   const controllers = new Set(batches.flatMap(({ placements }) => placements.map(({ controllerUid }) => controllerUid)))
   const workloads = new Set([...controllers].flatMap((uid) => findWorkload(facts, uid) ?? []))
-  const { tried = [], untried = [] } = Object.groupBy(
-    [...workloads].filter((workload) => isServed(facts, workload)),
-    ({ uid }) => (batches.at(-1)?.tried?.has(uid) ? 'tried' : 'untried'),
-  )
+  const isTried = (uid: string): boolean => batches.at(-1)?.tried?.has(uid) === true
+  const {
+    tried = [],
+    untried = [],
+    withoutTrial = [],
+  } = Object.groupBy(workloads, (workload) => {
+    if (!getsTrial(facts, workload)) return 'withoutTrial'
+    return isTried(workload.uid) ? 'tried' : 'untried'
+  })
   const last = batches.findIndex((batch) => tried.every(({ uid }) => batch.tried?.has(uid))) + 1
   const where = `on a ${facts.profile.words.target}`
-  const which = untried.length === 0 ? 'every' : 'every other'
+  const which = untried.length + withoutTrial.length === 0 ? 'every' : 'every other'
   return [
+    withoutTrial.length > 0 &&
+      `these workloads move without a trial ${where}: ${someOf(withoutTrial.map(({ name }) => name))}`,
     untried.length > 0 && `${someOf(untried.map(({ name }) => name))} will probably not be tried ${where}`,
     tried.length > 0 &&
-      `${which} workload behind a Service is expected to have been tried ${where} by batch ${last} of ${batches.length}`,
+      `${which} moved workload is expected to have been tried ${where} by batch ${last} of ${batches.length}`,
   ].flatMap((message) => (message ? note(NodeReason.Baking, message) : []))
 }
 

@@ -8,6 +8,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { memoizePair } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { lateReplacements } from '../availability/proof/targets.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode } from '../model.ts'
@@ -43,6 +44,7 @@ import {
   reasonsToUpdate,
 } from '../state/run-facts.ts'
 import { surgesByNode } from '../state/surge.ts'
+import { blamedNodes } from '../state/suspect.ts'
 import { withLeadingV } from '../state/version.ts'
 
 /**
@@ -59,9 +61,16 @@ export const supplyOf = memoizePair((facts: RunFacts, batch: Batch): Supply => {
     actions: [...supply.actions, ...writes],
     waits: supply.waits ?? (writes.length === 0 ? undefined : 'labelling the new nodes'),
     waitsByNode: supply.waitsByNode,
-    failure: supply.failure ?? offTarget(facts, batch),
+    failure: supply.failure ?? offTarget(facts, batch) ?? (supply.waits ? suspectReplacement(facts) : undefined),
   }
 })
+
+/** Returns a problem if a replacement has become suspect before it went into service, so that no wait for it can end well. */
+function suspectReplacement(facts: RunFacts): Problem | undefined {
+  const { suspicion } = facts.lock
+  const isAwaited = lateReplacements(facts).some((name) => blamedNodes(facts.lock).includes(name))
+  return suspicion && isAwaited ? { reason: NodeReason.NodeSuspect, message: suspicion.cause } : undefined
+}
 
 /**
  * Returns the write that gives a new node its predecessor's labels and taints, or protects it from autoscalers. An

@@ -35,13 +35,15 @@ export function longestRun(pods: readonly TrimmedPod[], known = 0): Pick<Suspici
 }
 
 /**
- * Returns `Workloads` if every affected workload also fails on unchanged nodes, and otherwise `Nodes`. Returns
+ * Returns `Workloads` if every affected workload also fails on unchanged nodes, `Unclear` if it could be tried only
+ * on other changed ones and fails there, and otherwise `Nodes`. Returns
  * undefined while replacement pods are still starting, unless `isOverdue` is set.
  */
-function culpritOf(facts: RunFacts, { controllers, nodes }: Suspicion, isOverdue: boolean): Suspicion['culprit'] {
+function culpritOf(facts: RunFacts, suspicion: Suspicion, isOverdue: boolean): Suspicion['culprit'] {
+  const { controllers, nodes, lacksUnchangedNode } = suspicion
   const failsElsewhere = (uid: string): boolean =>
     unreadySuccessors(facts, uid)[isOverdue ? 'unready' : 'failing'].some(
-      (pod) => !testedTargets(facts).has(nodeNameOf(pod)),
+      (pod) => !(lacksUnchangedNode ? new Set(nodes) : testedTargets(facts)).has(nodeNameOf(pod)),
     )
   const isOnItsWay = (uid: string): boolean => {
     const workload = findWorkload(facts, uid)
@@ -54,7 +56,7 @@ function culpritOf(facts: RunFacts, { controllers, nodes }: Suspicion, isOverdue
       shortfall(health, health.baseline, (pod) => stuck.includes(pod) || schedulingFailureOf(pod) !== undefined) > 0
     )
   }
-  if (controllers.every(failsElsewhere)) return 'Workloads'
+  if (controllers.every(failsElsewhere)) return lacksUnchangedNode ? 'Unclear' : 'Workloads'
   return !isOverdue && controllers.some(isOnItsWay) ? undefined : 'Nodes'
 }
 

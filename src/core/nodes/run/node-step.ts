@@ -22,12 +22,19 @@ import { displacedPods } from '../availability/evicted-pods.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
-import { dueGuards, excludeForDaemons, excludeForNodeChecks, guardNode, missingGuards } from '../neighbours/guards.ts'
+import {
+  dueGuards,
+  excludeForDaemons,
+  excludeForNodeChecks,
+  excludeUntilUncordoned,
+  guardNode,
+  missingGuards,
+} from '../neighbours/guards.ts'
 import type { CommandFacts, MachineFacts } from '../provider-facts.ts'
 import { type Guard, nodeFence, releaseNode } from '../state/action.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
-import { completedRestart, restartIdOf } from '../state/restart.ts'
+import { completedRestart, recordsThisRestart, restartIdOf } from '../state/restart.ts'
 import {
   deadlineOf,
   differs,
@@ -40,7 +47,7 @@ import {
   reasonsToUpdate,
 } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, skipStep } from '../state/step-view.ts'
-import { isSuspect, suspectNode } from '../state/suspect.ts'
+import { blamedNodes, cordonAsSuspect, isSuspect, suspectNode } from '../state/suspect.ts'
 import { awaitMachine } from './await-machine.ts'
 import type { Course, Stage } from './course.ts'
 import { drainStep, timedOut } from './drain-step.ts'
@@ -205,11 +212,13 @@ function verify(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextSte
       NodeReason.SettingsNotTaken,
       `it restarted but still differs from the desired settings: the provider reports ${reasonsToUpdate(facts, member).join('; ')}`,
     )
-  return awaitDaemons(facts, member) ?? finish(facts, entry, member)
+  return awaitDaemons(facts, member) ?? finish(facts, member)
 }
 
 /** Returns a step that waits for the node's DaemonSet pods, or undefined once they are Ready again. */
-export function awaitDaemons(facts: RunFacts, { name, node }: ClusterNode): NextStep | undefined {
+export function awaitDaemons(facts: RunFacts, member: ClusterNode): NextStep | undefined {
+  const { name, node } = member
+  if (node !== undefined && blamedNodes(facts.lock).includes(name)) return endAsSuspect(facts, member, node)
   const problem = daemonsProblem(facts, (other) => other === name)
   if (problem === undefined) return undefined
   if (facts.now >= deadlineOf(facts, name)) return timedOut(facts, problem)
@@ -221,24 +230,41 @@ export function awaitDaemons(facts: RunFacts, { name, node }: ClusterNode): Next
 }
 
 /**
+ * Ends the turn of a node that has become suspect before its uncordon. It ends up like one that became suspect
+ * afterwards, but never takes pods or traffic in between.
+ */
+function endAsSuspect(facts: RunFacts, member: ClusterNode, node: NodeFacts): NextStep {
+  const action =
+    (node.cordon !== 'foreign' && !isSuspect(member) && cordonAsSuspect(facts.lock, node)) ||
+    (node.guards?.loadBalancers === 'ours' && excludeUntilUncordoned(node))
+  if (action) return { step: 'Verifying', action }
+  const record = restartRecord(facts, node)
+  if (record === undefined && !isHeld(node)) return { step: 'Verifying', done: true }
+  return { step: 'Verifying', action: { ...releaseNode(node), uncordon: false, remove: [], ...record } }
+}
+
+/** Returns the fields of a release that record the node's restart, or undefined if none has to be recorded. */
+function restartRecord(facts: RunFacts, node: NodeFacts): { restartId: string; sameBoot?: true } | undefined {
+  const restartId = restartIdOf(facts)
+  if (restartId === undefined || recordsThisRestart(facts, node)) return undefined
+  const sameBoot = node.bootId === facts.entries.get(node.name)?.bootId
+  return { restartId, ...(sameBoot && { sameBoot }) }
+}
+
+/**
  * Returns the name of a node's last step. It is not `Uncordoning` if somebody else cordoned the node, because Kobe
  * leaves that cordon in place.
  */
 const lastStep = (node: NodeFacts | undefined): NextStep['step'] =>
   node?.cordon === 'foreign' ? 'Verifying' : 'Uncordoning'
 
-function finish(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep {
+function finish(facts: RunFacts, member: ClusterNode): NextStep {
   const exclusion = excludeForNodeChecks(facts, member.node)
   if (exclusion !== undefined) return { step: 'Verifying', action: exclusion }
   if (isSuspect(member)) return uncordon(member)
-  const sameBoot = member.node?.bootId === entry.bootId
-  const restartId = restartIdOf(facts)
-  if (member.node !== undefined && restartId !== undefined && !completedRestart(facts, member))
-    return {
-      step: lastStep(member.node),
-      action: { ...releaseNode(member.node), restartId, ...(sameBoot && { sameBoot }) },
-    }
-  return uncordon(member)
+  const { node } = member
+  const record = node && !completedRestart(facts, member) && restartRecord(facts, node)
+  return node && record ? { step: lastStep(node), action: { ...releaseNode(node), ...record } } : uncordon(member)
 }
 
 export function uncordon({ node }: ClusterNode): NextStep {

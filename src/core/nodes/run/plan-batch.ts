@@ -25,6 +25,7 @@ import { allOf, type Problem } from '../state/problem.ts'
 import { deadlineOf, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { failStep, isEnding, type NextStep, type StepView, withoutSkipping, withStep } from '../state/step-view.ts'
+import { blamedNodes } from '../state/suspect.ts'
 import { uncheckedNotes } from './await-machine.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary, unconfirmedPodsNote } from './batch-report.ts'
 import type { Course, Supply } from './course.ts'
@@ -97,7 +98,8 @@ function withDeadline(facts: RunFacts, course: Course, view: StepView, [pause]: 
   const { entry, beforeStop, done, gone, waits, step } = view
   // Nodes that go together cannot be given back once the first machine is gone, so they then wait without a deadline.
   const isTimed = !isStaying(entry) && !done && !gone && !isEnding(view) && (beforeStop || !course.together)
-  if (!isTimed || facts.now < deadlineOf(facts, entry.name)) return view
+  // A node that has become suspect at its deadline needs a few more writes to end its turn.
+  if (!isTimed || facts.now < deadlineOf(facts, entry.name) || blamedNodes(facts.lock).includes(entry.name)) return view
   const what = beforeStop && pause && isNoFault(pause) ? pause.message : waits
   const { reason, message } = notDoneInTime(facts, what || `it is still at the step ${step}`)
   return withStep(view, failStep(reason, message))

@@ -17,7 +17,6 @@ import { disturbedWorkloads, workloadHealth } from '../availability/workload-hea
 import { findWorkload, nameWithKind } from '../availability/workloads.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { unreadyHint } from '../batches/preflight.ts'
-import { describeOpenReplacements } from '../batches/replacements.ts'
 import { describeGaps, namesOfOngoingGaps } from '../gaps/report-gaps.ts'
 import type { LeftOut } from '../limits/left-out.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
@@ -188,7 +187,6 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
       ...(facts.profile.driver === 'CommandLine' ? [] : leftBehind(facts)),
       ...excludedNodes(facts),
       ...describeClosedFailures(facts),
-      ...(outcome.phase === 'Succeeded' ? [] : describeOpenReplacements(facts)),
       ...(outcome.phase === 'Cancelled' ? describeUnsoundNodes(facts) : []),
       ...(outcome.phase === 'Succeeded' ? [] : untestedFailures(facts, outcome)),
       ...refusedWrites(facts, outcome),

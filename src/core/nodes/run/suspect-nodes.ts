@@ -7,8 +7,8 @@
  * 3. The suspect nodes are cordoned, and their failing pods are evicted.
  * 4. The replacement pods show whether the nodes or the workloads are at fault, and the operation fails or freezes.
  *
- * A node that takes no pods, or fails its own health check, is cordoned without that test. `test-change.ts` has the
- * test for a failing service check.
+ * A node with a fault of its own (`node-faults.ts`) is cordoned without that test. `test-change.ts` has the test for a
+ * failing service check.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -17,7 +17,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock, Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { Suspicion, WatchedNode } from '../../../api/v1alpha1/proof-status.ts'
+import type { Suspicion } from '../../../api/v1alpha1/proof-status.ts'
 import { controllerKey, ownerName } from '../../drain/pod.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { isNeededByLoadBalancer } from '../availability/load-balancers.ts'
@@ -31,14 +31,12 @@ import {
 import { hasPodsNeedingBatch, hasPodsWaitingForBatch } from '../availability/proof/proof.ts'
 import { movesPods, testedTargets } from '../availability/proof/targets.ts'
 import { workloadsOnTrial } from '../availability/proof/untried.ts'
-import { closedNodes, closedProblem, openNodeChecks, returnedNodes } from '../availability/proof/watched-nodes.ts'
 import { findWorkload, nodeNameOf } from '../availability/workloads.ts'
 import type { NodeFacts } from '../model.ts'
 import { excludeUntilUncordoned } from '../neighbours/guards.ts'
 import { labelling } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import { isFailing } from '../state/checks.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import { recordsThisRestart } from '../state/restart.ts'
@@ -46,10 +44,11 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { deadlineOf, momentOf, nodeTimeoutMs } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
-import { forgetUncordoned, suspectNode } from '../state/suspect.ts'
+import { cordonAsSuspect, forgetUncordoned, suspectNode } from '../state/suspect.ts'
 import { closeSpares } from './beside-autoscalers.ts'
 import { reopenChosenNodes } from './chosen-nodes.ts'
 import { longestRun, withCulprit } from './culprit.ts'
+import { suspectForOwnFault } from './node-faults.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
   fitsOutside,
@@ -112,41 +111,8 @@ const givesUpOnPods = (planned: Step): boolean => TIMEOUTS.has(outcomeOf(planned
 
 const raiseSuspicion = (facts: RunFacts, planned: Step): Step | undefined =>
   (endingOf(facts.lock) ?? facts.lock.scale?.removingSince) === undefined
-    ? (suspectForOwnFault(facts, planned) ?? suspectForPods(facts, planned) ?? suspectForService(facts))
+    ? (suspectForOwnFault(facts, outcomeOf(planned)) ?? suspectForPods(facts, planned) ?? suspectForService(facts))
     : undefined
-
-/**
- * Returns the changed nodes that still take no pods, or still fail their own check, when the operation's time to wait
- * for them has run out.
- */
-function faultyNodes(facts: RunFacts, planned: Step): { nodes: readonly WatchedNode[]; cause: string } | undefined {
-  const { reason, message = '' } = outcomeOf(planned) ?? {}
-  if (reason === NodeReason.NodeCheckFailing) {
-    const nodes = returnedNodes(facts).filter((one) =>
-      openNodeChecks(facts, one).some(({ result }) => isFailing(result)),
-    )
-    return { nodes, cause: message }
-  }
-  const isOverdue =
-    reason === NodeReason.NodeTakesNoPods ||
-    reason === NodeReason.NodeLacksResources ||
-    (facts.batch !== undefined && facts.now >= deadlineOf(facts))
-  const closed = isOverdue ? closedProblem(facts) : undefined
-  return closed && { nodes: closedNodes(facts), cause: closed.message }
-}
-
-function suspectForOwnFault(facts: RunFacts, planned: Step): Step | undefined {
-  const faulty = faultyNodes(facts, planned)
-  if (faulty === undefined) return undefined
-  return storeSuspicion(facts, {
-    raisedBy: 'Node',
-    nodes: unique(faulty.nodes.map(({ name }) => name)),
-    controllers: [],
-    cause: truncate(faulty.cause),
-    culprit: 'Nodes',
-    concluded: true,
-  })
-}
 
 function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   const { lock, batch, now } = facts
@@ -208,8 +174,24 @@ function widened(facts: RunFacts, suspicion: Suspicion): Suspicion {
   }
 }
 
+/**
+ * Returns the suspicion, narrowed to one node if the failing pods fit only on other changed nodes. A cordon on each of
+ * those would leave the cluster without room, and could show nothing. If the pods fail on several already, the test is over.
+ */
+function narrowed(facts: RunFacts, suspicion: Suspicion): Suspicion {
+  const pods = suspicion.controllers
+    .flatMap((uid) => unreadySuccessors(facts, uid).unready)
+    .filter((pod) => suspicion.nodes.includes(nodeNameOf(pod)))
+  const fitsOnlyOnChanged =
+    pods.some((pod) => fitsOutside(facts, pod, new Set([nodeNameOf(pod)]))) &&
+    !pods.some((pod) => fitsOutside(facts, pod, testedTargets(facts)))
+  if (!fitsOnlyOnChanged) return suspicion
+  const isOver = suspicion.nodes.length > 1
+  return { ...suspicion, lacksUnchangedNode: true, ...(isOver && { culprit: 'Unclear', concluded: true }) }
+}
+
 function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
-  const suspicion = widened(facts, stored)
+  const suspicion = widened(facts, stored.movingSince === undefined ? narrowed(facts, stored) : stored)
   if (!sameStatus(stored, suspicion)) return storeSuspicion(facts, suspicion)
   const suspects = new Set(suspicion.nodes)
   const { movable = [], pinned = [] } = Object.groupBy(
@@ -230,13 +212,13 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
 
 /**
  * Returns the write that leaves a suspect node in its final state: cordoned if it is at fault, and uncordoned if the
- * workloads are. If a node is blamed but Kobe could not cordon it, it loses its restart ID instead, so that a repeated
+ * workloads are or may be. If a node is blamed but Kobe could not cordon it, it loses its restart ID instead, so that a repeated
  * restart still takes it.
  */
 function lastWrite(facts: RunFacts, { culprit, raisedBy }: Suspicion, node: NodeFacts): NodeAction[] {
-  if (raisedBy === 'Node' && node.cordon === 'none' && !node.suspect) return [suspectNode(node, 'Cordon')]
+  if (raisedBy === 'Node' && node.cordon === 'none' && !node.suspect) return [cordonAsSuspect(facts.lock, node)]
   if (node.suspect === 'Cordoned')
-    return culprit === 'Workloads' ? [suspectNode(node, 'Uncordon')] : exclusion(facts, node)
+    return culprit === 'Workloads' || culprit === 'Unclear' ? [suspectNode(node, 'Uncordon')] : exclusion(facts, node)
   return culprit === 'Nodes' && recordsThisRestart(facts, node) ? [suspectNode(node, 'Repeat')] : []
 }
 
@@ -266,6 +248,10 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raised
   )
   // If no workload can be named, the stored cause is quoted instead. A new revision may have replaced the failing pods by now.
   const owners = named(workloads) || `their workloads (${cause})`
+  if (culprit === 'Unclear') {
+    const message = `pods of ${owners} fail on several ${facts.profile.words.target}s (${failure ?? 'not Ready'}), and no other node can take them, so Kobe cannot tell whether ${subjectOfDoubt(facts, nodes)} or the workload is the cause`
+    return { reason: NodeReason.PodsFailing, message }
+  }
   if (culprit === 'Drain') {
     const message = `pods of ${owners} crashed while other pods waited for a drained node, and recovered with them: to accept that outage, annotate the workload with ${Annotation.waitForReady}=false`
     return { reason: NodeReason.PodsFailing, message }

@@ -17,11 +17,11 @@ import { named } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { holding, POLL_MS, report } from '../state/step.ts'
-import { suspectNode } from '../state/suspect.ts'
+import { cordonAsSuspect } from '../state/suspect.ts'
 
 /**
  * How long pods may fail on changed nodes before the nodes become suspect. It applies while the change or their
- * workload is on trial, or while other pods wait for a drained node. It is also how long the eviction of the failing pods is then retried
+ * workload is on trial, or while other pods wait for a drained node. It applies to the pods of DaemonSets too. It is also how long the eviction of the failing pods is then retried
  * against a PodDisruptionBudget.
  */
 export const PATIENCE_MS = 120_000
@@ -79,7 +79,7 @@ export function moveOff(
 ): NodeAction[] {
   const cordons = suspectedNodes(facts, suspicion)
     .filter(({ name, cordon, suspect }) => cordon === 'none' && !suspect && !pinned.map(nodeNameOf).includes(name))
-    .map((node) => suspectNode(node, 'Cordon'))
+    .map((node) => cordonAsSuspect(facts.lock, node))
   // On a node that is not cordoned, only pods from before the test are evicted. Their replacements can land on the same
   // node, and would otherwise be evicted over and over.
   const since = momentOf(suspicion.movingSince, 0)

@@ -8,8 +8,9 @@ import { controllerKey } from '../../drain/pod.ts'
 import { failingOnTargets } from '../availability/proof/moved-pods.ts'
 import { lacksProof } from '../availability/proof/proof.ts'
 import { targetNodes } from '../availability/proof/targets.ts'
-import { movedUntried } from '../availability/proof/untried.ts'
+import { getsTrial, hasPassedTrial, isUntried, movedUntried } from '../availability/proof/untried.ts'
 import { titled } from '../availability/records/interruptions.ts'
+import { findWorkload } from '../availability/workloads.ts'
 import { hasDisrupted } from '../limits/repair.ts'
 import { activeChecks, isFailing, resultOfCheck } from '../state/checks.ts'
 import { named } from '../state/problem.ts'
@@ -29,9 +30,14 @@ export function missingProof(facts: RunFacts, { phase }: Outcome): string | unde
     : undefined
 }
 
-/** Returns a sentence about the served workloads that the operation has moved but never tried, if it has succeeded. */
+/** Returns a sentence about the workloads that the operation has moved but never tried, if it has succeeded. */
 export function neverTried(facts: RunFacts, { phase }: Outcome): string[] {
-  const names = phase === 'Succeeded' && facts.lock.proven ? movedUntried(facts).map(({ name }) => name) : []
+  const moved = ((phase === 'Succeeded' && facts.lock.proven && facts.lock.workloads) || []).flatMap(
+    ({ uid }) => findWorkload(facts, uid) ?? [],
+  )
+  const names = moved
+    .filter((one) => (getsTrial(facts, one) ? isUntried(facts, one) : one.wanted > 0 && !hasPassedTrial(facts, one)))
+    .map(({ name }) => name)
   return titled(`Never tried on a ${facts.profile.words.target}`, names)
 }
 

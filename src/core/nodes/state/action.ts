@@ -15,7 +15,7 @@ import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster
 import type { DrainPolicy } from '../../drain/model.ts'
 import type { PodRef } from '../../drain/pod.ts'
 import type { HookJob } from '../hook-facts.ts'
-import type { ClusterFacts, Freeze, NodeFacts, RotationLabel } from '../model.ts'
+import type { BeforeChange, ClusterFacts, Freeze, NodeFacts, RotationLabel } from '../model.ts'
 import type { MachineFailure, NewMachine, Settings } from '../provider-facts.ts'
 import type { PlaceholderJob } from '../room-facts.ts'
 
@@ -82,8 +82,12 @@ export type NodeAction =
    * removes the record of the node's restart, so that the next attempt restarts it again. `Close` only cordons an empty
    * node that came with a suspect one, and leaves it to its autoscaler.
    */
-  | ({ readonly kind: 'SuspectNode'; readonly change: 'Cordon' | 'Uncordon' | 'Forget' | 'Repeat' | 'Close' } & OfNode)
-  /** Evicts a pod outside of a drain: from a suspect node, or a DaemonSet's before its machine ends. The pod's UID is a precondition. */
+  | ({
+      readonly kind: 'SuspectNode'
+      readonly change: 'Cordon' | 'Uncordon' | 'Forget' | 'Repeat' | 'Close'
+      readonly beforeChange?: BeforeChange
+    } & OfNode)
+  /** Evicts a pod outside of a drain: from a suspect node, for an early trial, or a DaemonSet's before its machine ends. The pod's UID is a precondition. */
   | { readonly kind: 'EvictPod'; readonly pod: PodRef }
   /** Starts a rolling update of the Deployment, if its resourceVersion is unchanged. */
   | {

@@ -18,7 +18,7 @@ const LIFETIMES = {
   ...lasting('Failure', 'outcome', 'freeze'),
   ...lasting('Proof', 'proven', 'soakingPod', 'soakUntil', 'soakCovers', 'trialSince', 'triedUntil', 'isUnchecked'),
   ...lasting('Proof', 'serviceSoak', 'serviceFailures', 'serviceProven'),
-  ...lasting('Targets', 'changed', 'failingSince', 'suspicion'),
+  ...lasting('Targets', 'changed', 'failingSince', 'failingDaemons', 'suspicion'),
   ...lasting('Attempt', 'skipped', 'retriedSkipped', 'withdrawn'),
   ...lasting('Operation', 'name', 'uid', 'type', 'startedAt', 'from', 'entered', 'wanted', 'scale', 'batch'),
   ...lasting('Operation', 'resumes', 'lastBatchAt', 'batches', 'repairs', 'done', 'restarted', 'gone', 'afterNode'),

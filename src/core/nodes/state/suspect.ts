@@ -6,9 +6,14 @@
 import type { Node } from '../../../api/builtin/node.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
-import type { ClusterNode, NodeFacts } from '../model.ts'
+import { MAX_TAINTS } from '../../../api/v1alpha1/proof-status.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { parseJson } from '../../../base/parse-json.ts'
+import type { BeforeChange, ClusterNode, NodeFacts } from '../model.ts'
 import type { NodeAction } from './action.ts'
 import { nodeFence } from './action.ts'
+import { barrierIdsOf } from './in-service.ts'
+import { bounded } from './stored-lists.ts'
 
 type SuspectNode = Extract<NodeAction, { kind: 'SuspectNode' }>
 
@@ -19,6 +24,35 @@ export const suspectNode = (node: NodeFacts, change: SuspectNode['change']): Sus
   ...nodeFence(node),
   change,
 })
+
+/** Returns the write that cordons a node as suspect, and stores on it what the operation knows of its earlier state. */
+export function cordonAsSuspect({ watched, daemons, suspicion }: OperationLock, node: NodeFacts): SuspectNode {
+  const own = watched?.find(({ name }) => name === node.name)
+  // A new node is compared with the last one that was replaced.
+  const ofDaemons = daemons?.nodes.find(({ name }) => name === node.name) ?? daemons?.nodes.at(-1)
+  const beforeChange = omitUndefined<BeforeChange>({
+    taints: own ? own.taints : bounded(barrierIdsOf(node), MAX_TAINTS),
+    offer: own?.offer,
+    unreadyDaemons: ofDaemons?.unready,
+    failedControllers: bounded(suspicion?.controllers ?? []),
+  })
+  return { ...suspectNode(node, 'Cordon'), beforeChange }
+}
+
+const isNames = (list: unknown = []): boolean => Array.isArray(list) && list.every((one) => typeof one === 'string')
+
+/** Reads what `cordonAsSuspect` has stored. Anybody may have edited the annotation, so one of another shape is ignored. */
+export function beforeChangeOf({ metadata }: Node): BeforeChange | undefined {
+  const stored = parseJson(metadata.annotations?.[Annotation.beforeChange] ?? '') as BeforeChange | null | undefined
+  if (!stored) return undefined
+  const { taints, offer, unreadyDaemons, failedControllers } = stored
+  const isOffer =
+    offer === undefined ||
+    (offer?.resources instanceof Object &&
+      isNames([offer.size, ...Object.values(offer.resources)]) &&
+      isNames(offer.requested))
+  return isOffer && [taints, unreadyDaemons, failedControllers].every((list) => isNames(list)) ? stored : undefined
+}
 
 /**
  * Returns the actions that remove the suspect annotation from nodes that were uncordoned by hand. If it stayed, Kobe

@@ -14,6 +14,7 @@ import { named, type Problem } from '../../state/problem.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { hasMembers } from '../members.ts'
 import { findWorkload, isEndpoint, leavingNodes, leavingWorkloads, nodeNameOf } from '../workloads.ts'
+import { failingDaemonsProblem } from './failing-daemons.ts'
 import { hasPodsNeedingBatch, nodesOfProof } from './proof.ts'
 import { testedTargets } from './targets.ts'
 import { closedProblem, lastBatchOf, lastFinished, returnedNodes } from './watched-nodes.ts'
@@ -87,11 +88,12 @@ export function silenceProblem(facts: RunFacts): Problem | undefined {
 
 /**
  * Returns why the batch has to uncordon its drained nodes, or undefined if it need not. It has to if a lost node or a
- * node that takes no pods keeps it paused, while Pending pods need the drained nodes.
+ * node that its change has harmed keeps it paused, while Pending pods need the drained nodes.
  */
 export function reasonToGiveBack(facts: RunFacts): string | undefined {
   const lost = [...lostNodes(facts).keys()].filter((name) => !facts.observed.leases?.get(name)?.isAfterLoss)
-  const cause = lost.length > 0 ? `${named(lost)} may be down` : closedProblem(facts)?.message
+  const cause =
+    lost.length > 0 ? `${named(lost)} may be down` : (closedProblem(facts) ?? failingDaemonsProblem(facts))?.message
   return cause !== undefined && hasPodsNeedingBatch(facts) ? cause : undefined
 }
 

@@ -4,7 +4,7 @@
  *
  *   one trial pod is evicted -> its successor gets a node -> it is Ready on a target -> the soak ends -> the other pods follow
  *
- * Each served workload then gets the same trial for itself (`untried.ts`), those of one batch side by side.
+ * Each served or replicated workload then gets the same trial for itself (`untried.ts`), those of one batch side by side.
  *
  * If no pod fits on a target, or the successor is scheduled elsewhere, the batch goes on without a proof.
  */
@@ -45,9 +45,8 @@ import {
   workloadsOnTrial,
 } from './untried.ts'
 
-/** The default soak time as a fraction of the time that a batch takes. It is small so that the soak adds little to a rollout. */
-const SOAK_SHARE = 0.1
-const MAX_DEFAULT_SOAK_MS = 30_000
+/** A pod without a readiness probe is Ready until its first crash, and most that a change breaks crash within this time. */
+const DEFAULT_SOAK_MS = 30_000
 
 /** The default soak time if there are service checks. It is longer because metrics lag behind the requests that they count. */
 const DEFAULT_SERVICE_SOAK_MS = 60_000
@@ -58,18 +57,11 @@ const DEFAULT_SERVICE_SOAK_MS = 60_000
  */
 export const MAX_EXTRA_SOAKS = 16
 
-const defaultSoakMs = (tookMs: number): number => Math.min(MAX_DEFAULT_SOAK_MS, tookMs * SOAK_SHARE)
-
-const batchMs = ({ lock, now }: RunFacts): number =>
-  (momentOf(lock.lastBatchAt, now) - momentOf(lock.startedAt, now)) / (lock.batches ?? 1)
-
 export function soakMs(facts: RunFacts): number {
   const { pace } = facts.spec
   if (pace.canary === 'Off') return 0
   if (pace.soakTime !== undefined) return parseDuration(pace.soakTime) ?? 0
-  if (serviceChecks(facts).length > 0) return DEFAULT_SERVICE_SOAK_MS
-  // A node that does not return gets the longest default soak, because the loss of its machine cannot be undone.
-  return facts.profile.fate === 'Returns' ? defaultSoakMs(batchMs(facts)) : MAX_DEFAULT_SOAK_MS
+  return serviceChecks(facts).length > 0 ? DEFAULT_SERVICE_SOAK_MS : DEFAULT_SOAK_MS
 }
 
 /**
@@ -129,16 +121,20 @@ export function nodesOfProof(facts: RunFacts): string[] {
 const MAX_PROVING_NODES = 50
 
 /**
- * Returns when the current soak ends. After the first batch, the changed nodes' DaemonSet pods also get the default
- * soak time, so that a crash shows before the next cordon. They do not prove the change.
+ * Returns when the current soak ends. After the first batch, the changed nodes' DaemonSet pods also get a
+ * soak, so that a crash shows before the next cordon. They do not prove the change.
  */
 export function soakEndsAt(facts: RunFacts): number {
   const { soakUntil, daemons, batch, batches, lastBatchAt } = facts.lock
-  const watchesDaemons = batches === 1 && batch === undefined && daemons?.sets.length && lacksProof(facts)
+  const watchesDaemons =
+    batches === 1 &&
+    batch === undefined &&
+    daemons?.sets.length &&
+    lacksProof(facts) &&
+    facts.profile.fate !== 'Removed'
   // `lastBatchAt` is rounded down to a second, so the soak time is rounded up.
-  const daemonsUntil = watchesDaemons
-    ? momentOf(lastBatchAt, 0) + Math.ceil(defaultSoakMs(batchMs(facts)) / 1000) * 1000
-    : 0
+  const daemonsMs = Math.ceil(Math.min(soakMs(facts), DEFAULT_SOAK_MS) / 1000) * 1000
+  const daemonsUntil = watchesDaemons ? momentOf(lastBatchAt, 0) + daemonsMs : 0
   return Math.max(momentOf(soakUntil, 0), daemonsUntil)
 }
 

@@ -1,5 +1,5 @@
 /**
- * Finds the served workloads that have yet to be tried on a target. A change may break only one workload, and a service
+ * Finds the served or replicated workloads that have yet to be tried on a target. A change may break only one workload, and a service
  * check sees only the pods that have moved, so one pod's proof says little about the others.
  *
  * No list of workloads is stored. A workload is tried if it has a pod that came to a target no later than
@@ -17,8 +17,17 @@ import type { RunFacts } from '../../state/run-facts.ts'
 import { momentOf } from '../../state/run-facts.ts'
 import { arrivedAt } from '../pod-health.ts'
 import type { Workload } from '../workloads.ts'
-import { allWorkloads, findWorkload, isLive, isReadyPod, isRevised, nodeNameOf, workloadRecords } from '../workloads.ts'
-import { unreadyOnTargets } from './moved-pods.ts'
+import {
+  allWorkloads,
+  findWorkload,
+  isLive,
+  isReadyPod,
+  isRevised,
+  leavingNodes,
+  nodeNameOf,
+  workloadRecords,
+} from '../workloads.ts'
+import { failingOnTargets, unreadyOnTargets } from './moved-pods.ts'
 import { checksTargets, isNewOnItsNode, testedTargets } from './targets.ts'
 
 /**
@@ -54,19 +63,22 @@ export const witnessesOf = memoizePair((facts: RunFacts, { pods }: Workload): Tr
   pods.filter((pod) => isWitness(facts, pod) && (isReadyPod(facts, pod) || awaitedPods(facts).has(pod))),
 )
 
-/** Returns true if a Service selects the workload, and the operation answers for its pods. */
-export function isServed(facts: RunFacts, workload: Workload): boolean {
+/** Returns true if the workload has several pods or a Service, and the operation answers for its pods. */
+export function getsTrial(facts: RunFacts, workload: Workload): boolean {
   const pod = workload.pods.find(needsNewPlace)
   if (pod === undefined || workload.optsOut || toleratesCordon(pod)) return false
-  return servicesOf(pod, facts.observed.scheduling?.services).length > 0
+  return workload.wanted > 1 || servicesOf(pod, facts.observed.scheduling?.services).length > 0
 }
 
-/** Returns true for a served workload that no soak has covered yet, unless it fails by itself or has a new revision. */
+/** Returns true if one of the workload's pods has been on a target throughout a soak that has passed. */
+export const hasPassedTrial = (facts: RunFacts, { pods }: Workload): boolean =>
+  pods.some((pod) => isWitness(facts, pod) && arrivedAt(pod) <= momentOf(facts.lock.triedUntil, -1))
+
+/** Returns true for a workload whose trial is still due, unless it fails by itself or has a new revision. */
 export const isUntried = memoizePair((facts: RunFacts, workload: Workload): boolean => {
-  if (!hasTrials(facts) || facts.assumedTried?.has(workload.uid) || !isServed(facts, workload)) return false
+  if (!hasTrials(facts) || facts.assumedTried?.has(workload.uid) || !getsTrial(facts, workload)) return false
   if (workloadRecords(facts.lock).get(workload.uid)?.flapping || isRevised(facts, workload)) return false
-  const triedUntil = momentOf(facts.lock.triedUntil, -1)
-  return !workload.pods.some((pod) => isWitness(facts, pod) && arrivedAt(pod) <= triedUntil)
+  return !hasPassedTrial(facts, workload)
 })
 
 /** Returns the untried workloads of which the operation has moved pods. */
@@ -88,11 +100,23 @@ export const workloadsOnTrial = memoize((facts: RunFacts): Workload[] =>
   untriedOfBatch(facts).filter((workload) => witnessesOf(facts, workload).length > 0),
 )
 
+/** Returns the pods of `batch.earlyTrials` that have yet to move, while their workloads are untried and no moved pod fails. */
+export const dueEarlyTrials = memoize((facts: RunFacts): TrimmedPod[] =>
+  ((facts.lock.proven && !facts.lock.suspicion && facts.batch?.earlyTrials) || []).flatMap(
+    ({ pod: uid, controller }) => {
+      const workload = findWorkload(facts, controller)
+      const pod = workload?.pods.find(({ metadata }) => metadata.uid === uid)
+      const isDue = workload && pod && isLive(pod) && isUntried(facts, workload) && !failingOnTargets(facts)
+      return isDue && witnessesOf(facts, workload).length === 0 && !leavingNodes(facts).has(nodeNameOf(pod)) ? pod : []
+    },
+  ),
+)
+
 /** Returns true if every workload on trial has a Ready pod on a target, without which no soak runs. */
 export const areTrialsReady = (facts: RunFacts): boolean =>
   workloadsOnTrial(facts).every((workload) => witnessesOf(facts, workload).some((pod) => isReadyPod(facts, pod)))
 
-const servedWorkloads = memoize((_observation: SchedulingFacts): { all?: Workload[] } => ({}))
+const workloadsWithTrial = memoize((_observation: SchedulingFacts): { all?: Workload[] } => ({}))
 
 const nodesOfPods = memoize((pods: readonly TrimmedPod[]): string[] => [
   ...new Set(pods.filter(isLive).map(nodeNameOf)),
@@ -101,17 +125,24 @@ const nodesOfPods = memoize((pods: readonly TrimmedPod[]): string[] => [
 /**
  * Returns a score for each node that runs untried workloads, which is higher the more of them it has. Of two nodes with
  * as many, the one whose workloads run on fewer nodes scores higher, because those would otherwise meet the change last.
+ * A workload that failed on a node that has been repaired outweighs all others.
  */
 export const trialScores = memoize((facts: RunFacts): ReadonlyMap<string, number> => {
   const { scheduling } = facts.observed
   const scores = new Map<string, number>()
   if (scheduling === undefined || !hasTrials(facts)) return scores
   // A dry run asks again for each of its batches.
-  const served = servedWorkloads(scheduling)
-  served.all ??= allWorkloads(facts).filter((workload) => isServed(facts, workload))
-  for (const { pods } of served.all.filter((one) => !facts.assumedTried?.has(one.uid) && isUntried(facts, one))) {
-    const nodes = nodesOfPods(pods)
-    for (const node of nodes) scores.set(node, (scores.get(node) ?? 0) + 1 + 1 / (nodes.length * MAX_PODS_OF_NODE))
+  const cached = workloadsWithTrial(scheduling)
+  cached.all ??= allWorkloads(facts).filter((workload) => getsTrial(facts, workload))
+  const failed = new Set(
+    facts.lock.watched?.flatMap(({ failedControllers = [] }) =>
+      failedControllers.map((uid) => findWorkload(facts, uid)),
+    ),
+  )
+  for (const workload of cached.all.filter((one) => !facts.assumedTried?.has(one.uid) && isUntried(facts, one))) {
+    const nodes = nodesOfPods(workload.pods)
+    const weight = (failed.has(workload) ? MAX_PODS_OF_NODE : 1) + 1 / (nodes.length * MAX_PODS_OF_NODE)
+    for (const node of nodes) scores.set(node, (scores.get(node) ?? 0) + weight)
   }
   return scores
 })

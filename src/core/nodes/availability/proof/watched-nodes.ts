@@ -43,7 +43,7 @@ function newBarriers(facts: RunFacts, { name, taints = [] }: WatchedNode): Barri
   return barriersOf(node).filter((one) => !taints.includes(barrierId(one)) && !allowed.includes(one.key))
 }
 
-export function missingResources(facts: RunFacts, { name, offer }: WatchedNode): LostResource[] {
+function missingResources(facts: RunFacts, { name, offer }: WatchedNode): LostResource[] {
   const node = facts.byName.get(name)?.node
   return node?.ready && facts.requires.readyPods ? lostResources(offer, node.offer, overridesOf(facts.observed)) : []
 }
@@ -157,7 +157,7 @@ function stillWatched(facts: RunFacts, stored: readonly WatchedNode[]): WatchedN
   })
 }
 
-type NodeBaseline = Pick<WatchedNode, 'taints' | 'offer'>
+type NodeBaseline = Pick<WatchedNode, 'taints' | 'offer' | 'failedControllers'>
 
 const stateBefore = ({ observed }: RunFacts, node: NodeFacts | undefined): NodeBaseline =>
   omitUndefined<NodeBaseline>({
@@ -177,9 +177,9 @@ export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): W
     const { name, node } = member
     if (node === undefined) return []
     const previous = isUnsettled(member) ? stored.find((one) => one.name === name) : undefined
-    const { taints, offer } = previous ?? stateBefore(facts, node)
+    const { taints, offer, failedControllers } = node.beforeChange ?? previous ?? stateBefore(facts, node)
     if (fate === 'Replaced' && offer === undefined) return []
-    return omitUndefined<WatchedNode>({ name, claimedAt: formatTimestamp(facts.now), taints, offer })
+    return omitUndefined<WatchedNode>({ name, claimedAt: formatTimestamp(facts.now), taints, offer, failedControllers })
   })
   return [...earlier.slice(-MAX_RECORDED), ...claimed]
 }

@@ -10,6 +10,7 @@ import {
 } from '../../../../api/v1alpha1/availability-status.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
+import { controllerKey } from '../../../drain/pod.ts'
 import { servicesOf } from '../../../drain/services.ts'
 import type { SchedulingFacts } from '../../../placement/model.ts'
 import { isForced, type RunFacts } from '../../state/run-facts.ts'
@@ -19,6 +20,7 @@ import { isKeptNow } from '../index.ts'
 import { hasMembers, primaryServices } from '../members.ts'
 import { hasCrashedBefore, isFlapping } from '../pod-health.ts'
 import { majorityOf } from '../pod-sets.ts'
+import { dueEarlyTrials } from '../proof/untried.ts'
 import { hasSickPod } from '../sick-workloads.ts'
 import { podWebhooks } from '../webhooks.ts'
 import { workloadHealth } from '../workload-health.ts'
@@ -154,13 +156,18 @@ const movingBack = memoize((facts: RunFacts): ReadonlySet<Workload> => {
   return new Set(pods.flatMap((pod) => workloadOfPod(facts, pod) ?? []))
 })
 
+const goingEarly = memoize((facts: RunFacts): Workload[] =>
+  dueEarlyTrials(facts).flatMap((pod) => workloadOfPod(facts, pod) ?? []),
+)
+
 /**
- * Returns true if a drain, or the test of a changed node, may evict a pod of the workload in this reconcile. While the
+ * Returns true if a drain, an early trial or the test of a changed node may evict a pod of the workload in this reconcile. While the
  * drains keep all of its pods, for example during a soak, the workload can count as recovered. A bad revision that its
  * owner makes meanwhile is then not blamed on the operation. A forced drain deletes even the pods that it keeps.
  */
 export const mayLosePod = (facts: RunFacts, workload: Workload): boolean =>
   movingBack(facts).has(workload) ||
+  goingEarly(facts).includes(workload) ||
   podsToEvict(facts, workload).some((pod) => isForced(facts) || !isKeptNow(facts, pod))
 
 const recordsWith = (facts: RunFacts, due: readonly Workload[]) =>
@@ -182,8 +189,9 @@ export function baselines(facts: RunFacts) {
       ? mayLosePod(facts, workload)
       : podsToEvict(facts, workload).length > 0,
   )
+  const controllers = new Set([...leavingControllers(facts), ...dueEarlyTrials(facts).map(controllerKey)])
   return {
-    evicted: withLatest(facts.lock.evicted, controllerRecords(facts, leavingControllers(facts))),
-    workloads: recordsWith(facts, due),
+    evicted: withLatest(facts.lock.evicted, controllerRecords(facts, [...controllers])),
+    workloads: recordsWith(facts, [...new Set([...due, ...goingEarly(facts)])]),
   }
 }

@@ -17,6 +17,7 @@ import { dataLeftBehind } from '../../limits/local-data.ts'
 import { isDead } from '../../limits/repair.ts'
 import { neededLabelsWith } from '../../limits/successor-labels.ts'
 import type { ClusterNode } from '../../model.ts'
+import type { NodeAction } from '../../state/action.ts'
 import { setLock } from '../../state/held-cluster.ts'
 import { after } from '../../state/lifetimes.ts'
 import { awaitsAutoscaler } from '../../state/make-room.ts'
@@ -28,14 +29,16 @@ import { letsPodsWait } from '../../state/surge.ts'
 import { openBudgetsWith } from '../closed-budgets.ts'
 import { daemonsWith } from '../daemons.ts'
 import { newVictims } from '../evicted-pods.ts'
-import { awaitsSuccessors, keptPods } from '../index.ts'
+import { awaitsSuccessors, evictions, keptPods } from '../index.ts'
 import { missingRoom } from '../kept-for-room.ts'
+import { withFailingDaemons } from '../proof/failing-daemons.ts'
 import { keptForProof } from '../proof/kept-pods.ts'
 import { soakEndsAt, soakProblem } from '../proof/proof.ts'
 import { withServiceSoak } from '../proof/service-soak.ts'
 import { withChanged, withProof } from '../proof/soak-record.ts'
 import { newReplacements } from '../proof/targets.ts'
 import { dueTrialProblem, trialPodOf } from '../proof/trial-pod.ts'
+import { dueEarlyTrials } from '../proof/untried.ts'
 import { newHosts, watchedWith, watchedWithNew } from '../proof/watched-nodes.ts'
 import { newRestarts, restartActions, restartNotes } from '../start-first.ts'
 import { shortfall, workloadHealth } from '../workload-health.ts'
@@ -67,7 +70,10 @@ export function withRecords(facts: RunFacts, step: Step): Step {
     withNewTargets(facts) ??
     withRecoveries(
       facts,
-      withProof(facts, withServiceSoak(facts, withAutoscalerWait(facts, currentRecords(facts, evicts)))),
+      [withAutoscalerWait, withServiceSoak, withProof, withFailingDaemons].reduce(
+        (next, update) => update(facts, next),
+        currentRecords(facts, evicts),
+      ),
     )
   if (!sameStatus(lock, updated)) {
     // The step's own status write is postponed, so its notes are dropped. They would announce that write too early.
@@ -76,10 +82,15 @@ export function withRecords(facts: RunFacts, step: Step): Step {
   }
   return {
     ...step,
-    actions: evicts ? [...actions, ...restartActions(facts)] : actions,
+    actions: evicts ? [...actions, ...restartActions(facts), ...earlyEvictions(facts)] : actions,
     notes: [...notes, ...restartNotes(facts)],
     wakeAt: [...wakeAt, dueAt, soakProblem(facts) && soakEndsAt(facts)],
   }
+}
+
+function earlyEvictions(facts: RunFacts): NodeAction[] {
+  const pods = dueEarlyTrials(facts)
+  return pods.length === 0 ? [] : evictions(facts, 'EarlyTrial', pods)
 }
 
 function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
