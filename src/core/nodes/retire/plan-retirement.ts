@@ -20,6 +20,7 @@ import { fail } from '../state/outcome.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import type { NextStep } from '../state/step-view.ts'
+import { withEarlyTrials } from './early-trials.ts'
 
 /**
  * Returns the names of the retired nodes that are still Ready. If a current node of the cluster has the same name, it
@@ -45,8 +46,10 @@ const EMPTYING: Procedure = {
 const REPLACING: Procedure = { ...IN_PLACE, beforeSuccess }
 
 export function planRetirement(facts: RunFacts): Step {
-  if (facts.batch !== undefined) return planBatch(facts, facts.batch, RETIREMENT)
-  return planNext(facts, facts.profile.fate === 'Removed' ? EMPTYING : REPLACING)
+  const empties = facts.profile.fate === 'Removed'
+  if (facts.batch === undefined) return planNext(facts, empties ? EMPTYING : REPLACING)
+  const step = planBatch(facts, facts.batch, RETIREMENT)
+  return empties ? withEarlyTrials(facts, step) : step
 }
 
 /** Without a command, the last step only records that the node is empty, so it is shown as part of the drain. */
