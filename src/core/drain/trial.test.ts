@@ -68,3 +68,13 @@ describe('findings from dry-run responses', () => {
     expect(describeTrials(previews, answers({ a1: 'Throttled' }))).toContain('1 had no answer, and no more were tried')
   })
 })
+
+it('a denial does not hide another one with a different reason', () => {
+  const reasons = { a: 'it will migrate', b: 'it cannot migrate', c: 'it will migrate' }
+  const denials = Object.entries(reasons).map(([uid, message]) => [uid, { answer: 'Denied', message }] as const)
+  const pods = denials.map(([uid]) => pod(uid, uid))
+  expect(trialFindings([preview('n1', pods)], new Map(denials))).toMatchObject([
+    { pods: { length: 2 }, message: expect.stringContaining('it will migrate') },
+    { pods: { length: 1 }, message: expect.stringContaining('it cannot migrate') },
+  ])
+})

@@ -50,10 +50,14 @@ export function trialFindings(previews: readonly NodePreview[], answers: TrialAn
         ? []
         : [{ pod: podName(pod), kind, message: answer.message }]
     })
-    return [...Map.groupBy(asked, ({ kind }) => kind)].map(([kind, group]): Finding => {
-      const pods = group.map(({ pod }) => pod).toSorted()
-      const message = `${someOf(pods)}: dry run: ${group[0]?.message ?? ''}`
-      return { kind, node: preview.node, pods, budgets: [], blocks: kind === 'Forbidden', message }
+    // A webhook may refuse one pod because it is about to move it, and another for good, so each of its answers is shown.
+    const alike = Map.groupBy(asked, ({ kind, message }) => (kind === 'Denied' ? `${kind} ${message}` : kind))
+    return [...alike.values()].flatMap(([first, ...others]): Finding[] => {
+      if (first === undefined) return []
+      const { kind } = first
+      const pods = [first, ...others].map(({ pod }) => pod).toSorted()
+      const message = `${someOf(pods)}: dry run: ${first.message}`
+      return [{ kind, node: preview.node, pods, budgets: [], blocks: kind === 'Forbidden', message }]
     })
   })
 }

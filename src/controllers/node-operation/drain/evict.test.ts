@@ -71,6 +71,11 @@ describe('one eviction', () => {
     expect(await endPod(server(refusal).client, evict)).toMatchObject({ answer })
   })
 
+  test('a 429 of an admission webhook is a denial, and no throttling', async () => {
+    const message = 'admission webhook "machines.example.com" denied the request: db cannot migrate'
+    expect(await endPod(server(answered(429, { message })).client, evict)).toEqual({ answer: 'Denied', message })
+  })
+
   test('a Retry-After is passed on', async () => {
     const refusal = answered(429, { details: { causes: [{ reason: 'DisruptionBudget' }], retryAfterSeconds: 10 } })
     expect(await endPod(server(refusal).client, evict)).toMatchObject({ answer: 'Budget', retryAfterMs: 10_000 })

@@ -96,8 +96,7 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
     case 'AlreadyExists':
       return 'Conflict'
     case 'TooManyRequests':
-      // A 429 that no budget caused means that the API server is throttling requests.
-      return has('DisruptionBudget') ? 'Budget' : 'Throttled'
+      return has('DisruptionBudget') ? 'Budget' : tooManyRequests(error)
     case 'Forbidden':
       return forbidden(error, has('NamespaceTerminating'))
     // The next attempt has renewed credentials.
@@ -117,6 +116,13 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
       return assertNever(code)
   }
 }
+
+/**
+ * Classifies a 429 that no budget has caused. Webhooks such as KubeVirt's refuse with this code so that `kubectl drain`
+ * tries again. Only the words that the API server puts before their message tell them from throttling.
+ */
+const tooManyRequests = ({ details }: KubeError): EvictionAnswer['answer'] =>
+  details.message?.startsWith('admission webhook "') ? 'Denied' : 'Throttled'
 
 /**
  * Classifies a 403 response to an eviction. Only a missing RBAC permission counts as `Forbidden`, which ends the drain.
