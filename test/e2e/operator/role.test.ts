@@ -32,6 +32,8 @@ const REMOVED_API_KINDS = [
   'admissionregistration.k8s.io/mutatingadmissionpolicybindings',
   'autoscaling/horizontalpodautoscalers',
   'certificates.k8s.io/clustertrustbundles',
+  'certificates.k8s.io/podcertificaterequests',
+  'storagemigration.k8s.io/storageversionmigrations',
   'coordination.k8s.io/leasecandidates',
   'flowcontrol.apiserver.k8s.io/flowschemas',
   'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations',

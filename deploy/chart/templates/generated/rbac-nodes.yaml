@@ -151,6 +151,13 @@ rules:
       - certificates.k8s.io
     resources:
       - clustertrustbundles
+      - podcertificaterequests
+    verbs:
+      - list
+  - apiGroups:
+      - storagemigration.k8s.io
+    resources:
+      - storageversionmigrations
     verbs:
       - list
   - apiGroups:

@@ -19,8 +19,8 @@ const FLOW_CONTROL = ['flowschemas', 'prioritylevelconfigurations']
 const DEVICES = ['deviceclasses', 'resourceclaims', 'resourceclaimtemplates', 'resourceslices']
 
 /**
- * The beta versions of stored resources that Kubernetes removes, from the lifecycle metadata of k8s.io/api v0.34. Alpha
- * versions can disappear in any release and are not listed.
+ * The beta versions of stored resources that Kubernetes removes, from the lifecycle metadata of k8s.io/api for
+ * Kubernetes 1.37. Alpha versions can disappear in any release and are not listed.
  */
 export const REMOVED_APIS: readonly RemovedApi[] = [
   ...removed(26, 'autoscaling', 'v2beta2', ['horizontalpodautoscalers']),
@@ -36,12 +36,13 @@ export const REMOVED_APIS: readonly RemovedApi[] = [
   ...removed(37, 'storage.k8s.io', 'v1beta1', ['volumeattributesclasses']),
   ...removed(38, 'resource.k8s.io', 'v1beta1', DEVICES),
   ...removed(39, 'resource.k8s.io', 'v1beta2', DEVICES),
-  ...removed(39, 'certificates.k8s.io', 'v1beta1', ['clustertrustbundles']),
   ...removed(39, 'coordination.k8s.io', 'v1beta1', ['leasecandidates']),
   ...removed(40, 'admissionregistration.k8s.io', 'v1beta1', [
     'mutatingadmissionpolicies',
     'mutatingadmissionpolicybindings',
   ]),
+  ...removed(40, 'certificates.k8s.io', 'v1beta1', ['clustertrustbundles', 'podcertificaterequests']),
+  ...removed(40, 'storagemigration.k8s.io', 'v1beta1', ['storageversionmigrations']),
 ]
 
 /** The range of target minor releases that `REMOVED_APIS` covers. */
