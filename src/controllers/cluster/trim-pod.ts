@@ -1,6 +1,7 @@
 /** Reduces a pod to the fields that Kobe reads, before it is cached. Most of a pod is of no interest to a drain. */
 
 import { LRUCache } from 'lru-cache'
+import type { Quantities } from '../../api/builtin/common.ts'
 import { containerStatusesOf, isFinished, type TrimmedContainer, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf } from '../../api/resource.ts'
@@ -11,6 +12,7 @@ import { DAEMON_EVICTION_ANNOTATIONS } from '../../core/nodes/run/stop-daemons.t
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import { hostFoldersOf } from '../../core/placement/host-folders.ts'
 import { INLINE_DISKS } from '../../core/placement/model.ts'
+import type { Granted } from '../../core/placement/requests.ts'
 import { hardSpreadOf } from '../../core/placement/topology-spread.ts'
 import { each, type Fields, type Share, select } from './select-fields.ts'
 
@@ -156,25 +158,27 @@ function statusFieldsOf(pod: TrimmedPod): Fields {
   return isFinished(pod) || hasReadyCondition(pod) ? fields : { ...fields, ...UNREADY_CONDITIONS }
 }
 
-/** Reports whether the status of a container has other requests than its spec. For other pods, it would only repeat the spec. */
+/** Reports whether the status of the pod or a container has other requests than its spec. For other pods, it would only repeat the spec. */
 function isBeingResized(pod: TrimmedPod): boolean {
-  const { containers = [], initContainers = [] } = pod.spec ?? {}
-  return containerStatusesOf(pod).some(({ name, resources, allocatedResources }) => {
-    const isNamed = (container: TrimmedContainer): boolean => container.name === name
-    const wanted = (containers.find(isNamed) ?? initContainers.find(isNamed))?.resources?.requests
-    return [resources?.requests, allocatedResources].some(
-      (actual) =>
-        actual !== undefined && (actual['cpu'] !== wanted?.['cpu'] || actual['memory'] !== wanted?.['memory']),
+  const { containers = [], initContainers = [], resources: ofPod } = pod.spec ?? {}
+  const differs = ({ resources, allocatedResources }: Granted = {}, wanted: Quantities = {}): boolean =>
+    [resources?.requests, allocatedResources].some(
+      (actual) => actual !== undefined && (actual['cpu'] !== wanted['cpu'] || actual['memory'] !== wanted['memory']),
     )
+  if (ofPod?.requests !== undefined && differs(pod.status, ofPod.requests)) return true
+  return containerStatusesOf(pod).some((status) => {
+    const isNamed = ({ name }: TrimmedContainer): boolean => name === status.name
+    return differs(status, (containers.find(isNamed) ?? initContainers.find(isNamed))?.resources?.requests)
   })
 }
 
-const ALLOCATION: Fields = { name: true, resources: { requests: true }, allocatedResources: true }
+const GRANTED: Fields = { resources: { requests: true }, allocatedResources: true }
 
 const withAllocation = (fields: Fields): Fields => ({
   ...fields,
-  containerStatuses: { ...(fields['containerStatuses'] as Fields), ...ALLOCATION },
-  initContainerStatuses: { ...CONTAINER_STATUS, ...ALLOCATION },
+  ...GRANTED,
+  containerStatuses: { ...(fields['containerStatuses'] as Fields), ...GRANTED, name: true },
+  initContainerStatuses: { ...CONTAINER_STATUS, ...GRANTED, name: true },
 })
 
 /**

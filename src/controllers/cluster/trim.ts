@@ -10,7 +10,7 @@ import { controllerOf, type KubeObject } from '../../api/resource.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { BOUND_BY_CONTROLLER, PROVISIONED_BY, SELECTED_NODE } from '../../core/placement/only-copies.ts'
-import { ZONE_LABELS } from '../../core/placement/volume-filters.ts'
+import { MIGRATED_DISKS, ZONE_LABELS } from '../../core/placement/volume-filters.ts'
 import { each, type Fields, select } from './select-fields.ts'
 
 const NODE_FIELDS: Fields = {
@@ -55,6 +55,7 @@ export const trimVolume = trimmer<PersistentVolume>({
     local: {},
     hostPath: {},
     csi: { driver: true },
+    ...each(Object.keys(MIGRATED_DISKS), {}),
   },
   status: { phase: true },
 })

@@ -10,7 +10,7 @@ import { dependsOnNamespaces } from './pod-affinity.ts'
 import { isExtended, requestsOf } from './requests.ts'
 import type { Shortlist } from './shortlist.ts'
 import type { Host, NodeCheck, Snapshot } from './snapshot.ts'
-import { volumesOf } from './volume-filters.ts'
+import { disksOf } from './volume-filters.ts'
 
 export interface Search {
   /** The nodes that take no pods whatever the filters say, by their index `Host.at`, each with the reason. */
@@ -130,7 +130,7 @@ function whyItMayNotFit(pod: TrimmedPod, snapshot: Snapshot): string | undefined
   const unbound = lastingClaimsOf(pod).find((claim) => !snapshot.volumes?.has(claim))
   if (unbound !== undefined)
     return snapshot.volumes ? `its claim ${unbound} is not bound` : 'PersistentVolumes could not be listed'
-  if (snapshot.csiNodes === undefined && volumesOf(pod, snapshot).some(({ spec }) => spec?.csi))
+  if (snapshot.csiNodes === undefined && disksOf(pod, snapshot).length > 0)
     return 'it mounts a CSI volume, and the attach limits in CSINodes could not be listed'
   return undefined
 }

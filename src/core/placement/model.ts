@@ -15,6 +15,7 @@ export const INLINE_DISKS = [
   'cinder',
   'gcePersistentDisk',
   'iscsi',
+  'portworxVolume',
   'rbd',
 ] as const
 

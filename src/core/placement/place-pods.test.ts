@@ -57,6 +57,17 @@ describe('the pods of a batch', () => {
     expect(placed({ pods: [moving, resized] })).toEqual(['a DoesNotFit'])
   })
 
+  test.each([
+    ['Gt', '900', '950', 'a Fits n2'],
+    ['Gt', '950', '950', 'a DoesNotFit'],
+    ['Lt', '1000', '950', 'a Fits n2'],
+    ['Lt', '1000', '', 'a DoesNotFit'],
+  ])('compare a toleration %s %s with the taint "%s" as numbers', (operator, value, ofTaint, expected) => {
+    const nodes = [n1, node('n2', { taints: [{ key: 'sla', value: ofTaint, effect: 'NoSchedule' }] })]
+    const pods = [pod('a', 'n1', { tolerations: [{ key: 'sla', operator, value }] })]
+    expect(placed({ nodes, pods })).toEqual([expected])
+  })
+
   test('have an unknown place if a DeviceClass provides their extended resource', () => {
     const plain = pod('a', 'n1')
     const containers = [{ resources: { requests: { 'example.com/gpu': '1' } } }]

@@ -3,6 +3,7 @@
 import type { Quantities } from '../../api/builtin/common.ts'
 import {
   type ContainerPort,
+  type ContainerStatus,
   containerStatusesOf,
   type TrimmedContainer,
   type TrimmedPod,
@@ -45,25 +46,40 @@ export function requestsOf({ spec = {} }: TrimmedPod, side: 'requests' | 'limits
   return addQuantities(total, spec.overhead).set('pods', 1)
 }
 
+const isResizeInfeasible = ({ status }: TrimmedPod): boolean =>
+  status?.conditions?.some(({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible') === true
+
+/** The part of a pod's or a container's status that says what the kubelet has granted. */
+export type Granted = Pick<ContainerStatus, 'resources' | 'allocatedResources'>
+
 /**
  * Returns what a running pod takes from its node. While it is resized in place, its status may still have more than its
- * spec asks for, and the scheduler counts the larger amount.
+ * spec asks for, and the scheduler counts the larger amount. A resize that the kubelet has refused does not count.
  */
 export function allocationOf(pod: TrimmedPod): Amounts {
-  const statuses = containerStatusesOf(pod).filter((one) => one.resources ?? one.allocatedResources)
-  if (statuses.length === 0) return requestsOf(pod)
-  const atMost = (container: TrimmedContainer): TrimmedContainer => {
-    const { resources, allocatedResources } = statuses.find(({ name }) => name === container.name) ?? {}
-    const all = [container.resources?.requests, resources?.requests, allocatedResources]
-    const ascending = all
+  const statuses = containerStatusesOf(pod)
+  const { containers = [], initContainers = [], ...spec } = pod.spec ?? {}
+  const hasGrant = ({ resources, allocatedResources }: Granted = {}): boolean => !!(resources ?? allocatedResources)
+  if (!statuses.some(hasGrant) && !hasGrant(pod.status)) return requestsOf(pod)
+  const largest = (asked: Quantities = {}, granted: Granted = {}): { requests: Quantities } => {
+    const isRefused = hasGrant(granted) && isResizeInfeasible(pod)
+    const ascending = [isRefused ? {} : asked, granted.resources?.requests, granted.allocatedResources]
       .flatMap((one) => Object.entries(one ?? {}))
       .sort((a, b) => quantityOf(a[1]) - quantityOf(b[1]))
-    return { ...container, resources: { requests: Object.fromEntries(ascending) } }
+    return { requests: Object.fromEntries(ascending) }
   }
-  const { containers = [], initContainers = [], ...spec } = pod.spec ?? {}
+  const atMost = (container: TrimmedContainer): TrimmedContainer => {
+    const status = statuses.find(({ name }) => name === container.name)
+    return { ...container, resources: largest(container.resources?.requests, status) }
+  }
   return requestsOf({
     ...pod,
-    spec: { ...spec, containers: containers.map(atMost), initContainers: initContainers.map(atMost) },
+    spec: {
+      ...spec,
+      containers: containers.map(atMost),
+      initContainers: initContainers.map(atMost),
+      ...(spec.resources?.requests && { resources: largest(spec.resources.requests, pod.status) }),
+    },
   })
 }
 

@@ -11,6 +11,11 @@ export const UNREACHABLE_TAINT = 'node.kubernetes.io/unreachable'
 
 export const CORDON_TAINT: Taint = { key: UNSCHEDULABLE_TAINT, effect: NO_SCHEDULE }
 
+function comparesAs(operator: 'Gt' | 'Lt', ofTaint = '', ofToleration = ''): boolean {
+  if (![ofTaint, ofToleration].every((one) => /^-?\d+$/.test(one))) return false
+  return operator === 'Gt' ? BigInt(ofTaint) > BigInt(ofToleration) : BigInt(ofTaint) < BigInt(ofToleration)
+}
+
 export function tolerates(
   { key = '', operator = 'Equal', value = '', effect = '' }: Toleration,
   taint: Taint,
@@ -18,6 +23,7 @@ export function tolerates(
   if (effect !== '' && effect !== taint.effect) return false
   if (key !== '' && key !== taint.key) return false
   if (operator === 'Exists') return true
+  if (operator === 'Gt' || operator === 'Lt') return comparesAs(operator, taint.value, value)
   return key !== '' && value === (taint.value ?? '')
 }
 

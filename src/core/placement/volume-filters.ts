@@ -5,7 +5,7 @@
 
 import type { NodeSelectorTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
-import { claimsOf, lastingClaimsOf } from '../drain/pod.ts'
+import { claimsOf, lastingClaimsOf, podName } from '../drain/pod.ts'
 import type { PlacementNode } from './model.ts'
 import { termMatches } from './node-affinity.ts'
 import { type Filter, type Host, rejectUnless, type Snapshot } from './snapshot.ts'
@@ -60,17 +60,42 @@ export const volumeZone: Filter = (pod, snapshot) => {
   return rejectUnless(passes, 'node(s) had no available volume zone')
 }
 
+/** The CSI drivers to which Kubernetes hands the disks of the older, built-in types. Such disks count against their limits. */
+export const MIGRATED_DISKS: Readonly<Record<string, string>> = {
+  awsElasticBlockStore: 'ebs.csi.aws.com',
+  azureDisk: 'disk.csi.azure.com',
+  cinder: 'cinder.csi.openstack.org',
+  gcePersistentDisk: 'pd.csi.storage.gke.io',
+  portworxVolume: 'pxd.portworx.com',
+}
+
+const migratedDriverOf = (source: object = {}): string | undefined =>
+  Object.entries(MIGRATED_DISKS).find(([type]) => type in source)?.[1]
+
+/** Returns the disks that the pod needs attached, each with its CSI driver. Pods that share a claim have the same `key`. */
+export function disksOf(pod: TrimmedPod, snapshot: Snapshot): { key: string; driver: string }[] {
+  const claimed = claimsOf(pod).map((key) => {
+    const { spec } = snapshot.volumes?.get(key) ?? {}
+    return { key, driver: spec?.csi?.driver ?? migratedDriverOf(spec) }
+  })
+  const inline = (pod.spec?.volumes ?? []).map((volume) => ({
+    key: `${podName(pod)}/${volume.name}`,
+    driver: migratedDriverOf(volume),
+  }))
+  return [...claimed, ...inline].flatMap(({ key, driver }) => (driver === undefined ? [] : { key, driver }))
+}
+
 export const volumeLimits: Filter = (pod, snapshot) => {
-  const wanted = volumesOf(pod, snapshot).filter(({ spec }) => spec?.csi !== undefined)
+  const wanted = disksOf(pod, snapshot)
   if (wanted.length === 0) return undefined
   const passes = ({ node, residents }: Host): boolean => {
     const drivers = snapshot.csiNodes?.get(node.predecessor ?? node.metadata.name)?.spec?.drivers ?? []
     return drivers.every(({ name, allocatable: { count } = {} }) => {
-      const isOfDriver = (volume: PersistentVolume | undefined): boolean => volume?.spec?.csi?.driver === name
-      if (count === undefined || !wanted.some(isOfDriver)) return true
-      const claims = residents.flatMap((resident) => claimsOf(resident.pod))
-      const attached = new Set(claims.map((claim) => snapshot.volumes?.get(claim)).filter(isOfDriver))
-      const added = new Set(wanted.filter((volume) => isOfDriver(volume) && !attached.has(volume)))
+      const keysOf = (disks: typeof wanted): string[] =>
+        disks.flatMap(({ key, driver }) => (driver === name ? key : []))
+      if (count === undefined || keysOf(wanted).length === 0) return true
+      const attached = new Set(keysOf(residents.flatMap((resident) => disksOf(resident.pod, snapshot))))
+      const added = new Set(keysOf(wanted).filter((key) => !attached.has(key)))
       return added.size === 0 || attached.size + added.size <= count
     })
   }
