@@ -5,6 +5,7 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY, shortageOf } from './filters.ts'
+import { isPlacedByKueue, withoutChosenNode } from './kueue.ts'
 import { INLINE_DISKS, type Judgement } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
 import { isExtended, requestsOf } from './requests.ts'
@@ -42,7 +43,7 @@ export function closeNodes(
 }
 
 export function checkIn(snapshot: Snapshot, pod: TrimmedPod, search: Search): NodeCheck {
-  const filters = checkFor(pod, snapshot)
+  const filters = checkFor(withoutChosenNode(pod), snapshot)
   // Nodes that are not Ready are rejected even for a pod that tolerates everything, because it could be bound there but would not start.
   return (host) =>
     search.closed.get(host.at) ?? filters(host) ?? (hasReadyCondition(host.node) ? undefined : [NOT_READY])
@@ -70,7 +71,7 @@ export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): 
 export function constraintCheck(snapshot: Snapshot, pod: TrimmedPod): NodeCheck {
   const { nodeSelector, tolerations, volumes, affinity } = pod.spec ?? {}
   const spec = omitUndefined<NonNullable<TrimmedPod['spec']>>({
-    nodeSelector,
+    nodeSelector: isPlacedByKueue(pod) ? undefined : nodeSelector,
     tolerations,
     volumes,
     affinity: affinity?.nodeAffinity && { nodeAffinity: affinity.nodeAffinity },
@@ -106,6 +107,7 @@ function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Searc
 export function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
+  if (isPlacedByKueue(pod)) return 'Kueue chooses its nodes'
   if (snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot))
     return 'its place depends on a namespace selector, and namespaces could not be listed'
   return usesDeviceClass(pod, snapshot) ? 'it gets an extended resource from dynamic resource allocation' : undefined

@@ -15,6 +15,8 @@ import type { SchedulingFacts } from './model.ts'
 import { describeUnplaced } from './mover.ts'
 import { judgePod, schedulingFailureOf } from './pending-pods.ts'
 import { type PlacementRequest, placePods, projectPlacement } from './place-pods.ts'
+import { mayRunOnNewNode } from './placeholder-place.ts'
+import { isPinnedToItsNode } from './successor-fits.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
 const [n1, n2, n3] = [node('n1'), node('n2'), node('n3')]
@@ -66,6 +68,17 @@ describe('the pods of a batch', () => {
     const nodes = [n1, node('n2', { taints: [{ key: 'sla', value: ofTaint, effect: 'NoSchedule' }] })]
     const pods = [pod('a', 'n1', { tolerations: [{ key: 'sla', operator, value }] })]
     expect(placed({ nodes, pods })).toEqual([expected])
+  })
+
+  test.each([
+    [{}, 'a DoesNotFit', false],
+    [{ 'kueue.x-k8s.io/podset': 'main' }, 'a Unknown', true],
+    [{ 'kueue.x-k8s.io/managed': 'true' }, 'a Unknown', true],
+  ])('are tied to their node by a selector unless Kueue wrote it (%o)', (labels, expected, mayMove) => {
+    const moving = pod('a', 'n1', { labels, nodeSelector: { [HOSTNAME]: 'n1', flavor: 'spot' } })
+    const facts = schedulingFacts({ nodes: [node('n1', { labels: { flavor: 'spot' } }), n2], pods: [moving] })
+    expect(placed(facts)).toEqual([expected])
+    expect([mayRunOnNewNode(facts, moving), !isPinnedToItsNode(facts, moving)]).toEqual([mayMove, mayMove])
   })
 
   test('have an unknown place if a DeviceClass provides their extended resource', () => {

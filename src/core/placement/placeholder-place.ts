@@ -18,6 +18,7 @@ import { Label } from '../../api/v1alpha1/labels.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { isMet } from '../../base/label-selector.ts'
 import { controllerKey } from '../drain/pod.ts'
+import { withoutChosenNode } from './kueue.ts'
 import type { SchedulingFacts } from './model.ts'
 import { HOSTNAME_LABEL } from './node-affinity.ts'
 import { affinityOf, refersTo } from './pod-affinity.ts'
@@ -78,7 +79,7 @@ const isImpossible = (requirements: readonly Requirement[]): boolean =>
 /** Returns the labels that a new node needs for the pod. The list is empty if only nodes that exist can run it. */
 function nodeChoices(snapshot: Snapshot, pod: TrimmedPod, oldPool: PoolLabels): Choices {
   if (affinityOf(pod).some(({ topologyKey }) => topologyKey === HOSTNAME_LABEL)) return []
-  const { nodeSelector = {}, affinity } = pod.spec ?? {}
+  const { nodeSelector = {}, affinity } = withoutChosenNode(pod).spec ?? {}
   const selected = Object.entries(nodeSelector).map(([key, value]) => among(key, [value]))
   const outside = Object.entries(oldPool).map(([key, values]) => [{ ...among(key, values), operator: 'NotIn' }])
   // Storage drivers pin a volume with a label of their own, whose value is the name of the node.
