@@ -1884,6 +1884,30 @@ spec:
                             minLength: 1
                             maxLength: 317
                             type: string
+                        provenRoom:
+                          description: Pods whose place Kobe cannot predict, and whose placeholders have got a node. That node counts as their room once the placeholder is deleted.
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - uid
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: One pod.
+                            type: object
+                            properties:
+                              uid:
+                                description: Its UID.
+                                minLength: 1
+                                maxLength: 64
+                                type: string
+                              node:
+                                description: The node of its placeholder.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                            required:
+                              - uid
+                              - node
                         startedFirst:
                           description: Deployments that are given a rolling restart instead of an eviction, so that the new pod is Ready before the old one stops.
                           x-kubernetes-list-type: map

@@ -246,6 +246,14 @@ export const BATCH_FIELDS = {
       LIMIT,
     ),
   ),
+  provenRoom: optional(
+    keyedList(
+      'Pods whose place Kobe cannot predict, and whose placeholders have got a node. That node counts as their room once the placeholder is deleted.',
+      object('One pod.', { uid, node: name('The node of its placeholder.', { maxLength: 253 }) }),
+      ['uid'],
+      LIMIT,
+    ),
+  ),
 }
 
 const StartFirstSchema = object('One Deployment.', {

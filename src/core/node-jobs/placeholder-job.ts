@@ -42,7 +42,7 @@ function resourcesOf(pod: TrimmedPod): NonNullable<Container['resources']> {
 export function renderPlaceholder(
   { namespace, image }: MakeRoom,
   pod: TrimmedPod,
-  place: NodeConstraints & Pick<PodSpec, 'priorityClassName'>,
+  place: NodeConstraints & Pick<PodSpec, 'priorityClassName' | 'topologySpreadConstraints'>,
   now: number,
 ): Draft<Job> {
   const { name, uid } = pod.metadata

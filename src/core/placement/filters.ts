@@ -8,7 +8,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { existingAntiAffinity, podAffinity, podAntiAffinity } from './pod-affinity.ts'
-import { hostPortsOf, portsCollide, requestsOf } from './requests.ts'
+import { hostPortsOf, requestsOf, shareHostPort } from './requests.ts'
 import { type Filter, freeOn, type NodeCheck, rejectUnless, type Snapshot, tally } from './snapshot.ts'
 import { CORDON_TAINT, isTolerated, NO_SCHEDULE, NOT_READY_TAINT, untolerated } from './taints.ts'
 import { topologySpread } from './topology-spread.ts'
@@ -40,13 +40,10 @@ const nodeAffinity: Filter = ({ spec }) =>
     ? undefined
     : rejectUnless(({ node }) => nodeMatches(spec, node), "node(s) didn't match Pod's node affinity/selector")
 
-const hostPorts: Filter = (pod) => {
-  const wanted = hostPortsOf(pod)
-  if (wanted.length === 0) return undefined
-  const collides = (other: TrimmedPod): boolean =>
-    hostPortsOf(other).some((taken) => wanted.some((port) => portsCollide(port, taken)))
+export const hostPorts: Filter = (pod) => {
+  if (hostPortsOf(pod).length === 0) return undefined
   return rejectUnless(
-    ({ residents }) => !residents.some((resident) => collides(resident.pod)),
+    ({ residents }) => !residents.some((resident) => shareHostPort(pod, resident.pod)),
     "node(s) didn't have free ports for the requested pod ports",
   )
 }
@@ -55,7 +52,7 @@ const hostPorts: Filter = (pod) => {
  * Rejects nodes that lack the resources that the pod requests. Unlike the other filters, it gives a reason for each
  * resource that is missing.
  */
-const resources: Filter = (pod) => {
+export const resources: Filter = (pod) => {
   const wanted = [...requestsOf(pod)]
     .filter(([, amount]) => amount > 0)
     .map(([resource, amount]) => ({ resource, amount, reasons: [shortageOf(resource)] }))

@@ -10,7 +10,7 @@ import { INLINE_DISKS, type Judgement } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
 import { isExtended, requestsOf } from './requests.ts'
 import type { Shortlist } from './shortlist.ts'
-import type { Host, NodeCheck, Snapshot } from './snapshot.ts'
+import { freeOn, type Host, type NodeCheck, type Snapshot } from './snapshot.ts'
 import { disksOf } from './volume-filters.ts'
 
 export interface Search {
@@ -25,6 +25,8 @@ export interface Search {
   readonly before: number
   /** The only nodes that can have room for the pod. If it is set, no others are scanned. */
   readonly shortlist?: Shortlist | undefined
+  /** The nodes on which the scheduler has found room for the pod's placeholder. */
+  readonly reserved?: readonly Host[] | undefined
 }
 
 export interface Found {
@@ -54,7 +56,7 @@ export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): 
   const found = search.preferred.find((host) => check(host) === undefined) ?? scan(snapshot, check, search)
   const unknown = whyUnknown(pod, snapshot)
   if (typeof found === 'string') {
-    if (unknown !== undefined) return { judgement: judgeUnknown(snapshot, pod, search, unknown) }
+    if (unknown !== undefined) return placeUnknown(snapshot, pod, search, unknown)
     const preempts = snapshot.hosts.some((host) => fitsByPreemption(pod, host, check))
     return { judgement: preempts ? { verdict: 'Unknown', reason: PREEMPTS } : { verdict: 'DoesNotFit', reason: found } }
   }
@@ -80,11 +82,28 @@ export function constraintCheck(snapshot: Snapshot, pod: TrimmedPod): NodeCheck 
   return (host) => check({ ...host, residents: [], free: undefined })
 }
 
-/** Judges a pod whose placement cannot be predicted. It is known not to fit only if `constraintCheck` rejects every open node. */
-function judgeUnknown(snapshot: Snapshot, pod: TrimmedPod, { closed, before }: Search, reason: string): Judgement {
-  const check = constraintCheck(snapshot, pod)
-  const found = scan(snapshot, (host) => closed.get(host.at) ?? check(host), { closed, before, preferred: [] })
-  return typeof found === 'string' ? { verdict: 'DoesNotFit', reason: found } : { verdict: 'Unknown', reason }
+/**
+ * Judges a pod whose placement cannot be predicted, and that the filters accept nowhere. The node of its placeholder
+ * counts as its place. It is known not to fit only if `constraintCheck` rejects every open node.
+ */
+function placeUnknown(snapshot: Snapshot, pod: TrimmedPod, search: Search, reason: string): Found {
+  const { closed, before, reserved = [] } = search
+  const constraints = constraintCheck(snapshot, pod)
+  const loosely: NodeCheck = (host) => closed.get(host.at) ?? constraints(host)
+  const check = lacksNamespaces(pod, snapshot) ? loosely : checkIn(snapshot, pod, search)
+  const host = reserved.find((one) => check(withUnlistedDevices(one, pod)) === undefined)
+  if (host !== undefined) return { judgement: { verdict: 'Unknown', reason }, host }
+  const found = scan(snapshot, loosely, { closed, before, preferred: [] })
+  return {
+    judgement: typeof found === 'string' ? { verdict: 'DoesNotFit', reason: found } : { verdict: 'Unknown', reason },
+  }
+}
+
+/** Returns the node as if it had enough of the pod's extended resources that it does not list, which a DeviceClass may provide. */
+export function withUnlistedDevices(host: Host, pod: TrimmedPod): Host {
+  const listed = host.node.status?.allocatable ?? {}
+  const unlisted = [...requestsOf(pod)].filter(([resource]) => isExtended(resource) && !(resource in listed))
+  return unlisted.length === 0 ? host : { ...host, free: new Map([...freeOn(host), ...unlisted]) }
 }
 
 /** Returns the first node that passes the check, or a message that says why none does. */
@@ -108,10 +127,15 @@ export function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefi
   const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
   if (isPlacedByKueue(pod)) return 'Kueue chooses its nodes'
-  if (snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot))
+  if (lacksNamespaces(pod, snapshot))
     return 'its place depends on a namespace selector, and namespaces could not be listed'
   return usesDeviceClass(pod, snapshot) ? 'it gets an extended resource from dynamic resource allocation' : undefined
 }
+
+const lacksNamespaces = (pod: TrimmedPod, snapshot: Snapshot): boolean =>
+  snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot)
+
+export const claimsDevices = ({ spec }: TrimmedPod): boolean => (spec?.resourceClaims?.length ?? 0) > 0
 
 /** Returns true if a DeviceClass satisfies one of the pod's ordinary requests. Nodes need not list such a resource. */
 function usesDeviceClass(pod: TrimmedPod, snapshot: Snapshot): boolean {
@@ -125,8 +149,8 @@ function usesDeviceClass(pod: TrimmedPod, snapshot: Snapshot): boolean {
 
 /** Returns why the real scheduler may reject a node that the filters accept for this pod. Their rejections can still be trusted. */
 function whyItMayNotFit(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
-  const { resourceClaims = [], volumes = [] } = pod.spec ?? {}
-  if (resourceClaims.length > 0) return 'it claims dynamic resources'
+  const { volumes = [] } = pod.spec ?? {}
+  if (claimsDevices(pod)) return 'it claims dynamic resources'
   if (ephemeralClaimsOf(pod).length > 0) return 'its ephemeral volume has yet to be provisioned'
   if (volumes.some((volume) => INLINE_DISKS.some((disk) => disk in volume))) return 'it mounts a disk without a claim'
   const unbound = lastingClaimsOf(pod).find((claim) => !snapshot.volumes?.has(claim))

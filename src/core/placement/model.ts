@@ -120,6 +120,11 @@ export interface PodPlacement extends Judgement {
   readonly preemption?: Preemption | undefined
   /** The pod itself, if it fits only in room that has yet to be made for it. Its verdict is then `Fits`, without a node. */
   readonly needsRoom?: TrimmedPod | undefined
-  /** Set if no room is made for the pod, because its placeholder could preempt other pods. */
-  readonly hasUnsafePlaceholder?: boolean
+  readonly noPlaceholder?: NoPlaceholder
 }
+
+/**
+ * Why no room is made for a pod that may need it: it has a resource claim, which a placeholder cannot have; a new node
+ * could not run it; or its placeholder could preempt other pods.
+ */
+export type NoPlaceholder = 'Claim' | 'NoNewNode' | 'Preempts'

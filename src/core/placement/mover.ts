@@ -4,7 +4,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { controllerOf } from '../../api/resource.ts'
 import { someOf } from '../../base/some-of.ts'
 import { podName } from '../drain/pod.ts'
-import type { Judgement, PodPlacement, Preemption } from './model.ts'
+import type { Judgement, NoPlaceholder, PodPlacement, Preemption } from './model.ts'
 import type { Host, Resident } from './snapshot.ts'
 
 export interface Mover {
@@ -14,8 +14,7 @@ export interface Mover {
   preemption?: Preemption
   placeholders?: TrimmedPod[]
   needsRoom?: boolean
-  /** Set if no room is made for the pod, because its placeholder could preempt other pods. */
-  wouldPreempt?: boolean
+  noPlaceholder?: NoPlaceholder | undefined
 }
 
 export function placementOf({
@@ -25,10 +24,10 @@ export function placementOf({
   preemption,
   placeholders,
   needsRoom,
-  wouldPreempt,
+  noPlaceholder,
 }: Mover): PodPlacement {
   const identity = {
-    ...(wouldPreempt && { hasUnsafePlaceholder: true }),
+    ...(noPlaceholder && { noPlaceholder }),
     pod: podName(pod),
     controllerUid: controllerOf(pod)?.uid ?? '',
     from: from.node.metadata.name,

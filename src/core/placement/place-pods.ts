@@ -18,9 +18,9 @@ import { budgetName, budgetsOf } from '../drain/budgets.ts'
 import { needsNewPlace } from '../drain/filters.ts'
 import { belongsToNode, lastingClaimsOf, podName } from '../drain/pod.ts'
 import { checkFor, UNSCHEDULABLE } from './filters.ts'
-import { closeNodes, type Found, findPlace, type Search } from './find-place.ts'
+import { claimsDevices, closeNodes, type Found, findPlace, type Search } from './find-place.ts'
 import { cordonedNode, uncordonedNode } from './future-nodes.ts'
-import type { Judgement, PlacementNode, PodPlacement, SchedulingFacts } from './model.ts'
+import type { Judgement, NoPlaceholder, PlacementNode, PodPlacement, SchedulingFacts } from './model.ts'
 import { type Mover, placementOf } from './mover.ts'
 import { placeholderPreempts } from './placeholder-priority.ts'
 import { affinityOf } from './pod-affinity.ts'
@@ -52,7 +52,13 @@ export interface PlacementRequest {
   readonly uncordoned?: ReadonlySet<string> | undefined
   /** Returns true if a node will be added for this pod before its eviction, should it fit on none. */
   readonly getsRoom?: ((pod: TrimmedPod) => boolean) | undefined
+  /** The nodes on which placeholders were bound before they made way for their pods, by the UIDs of those pods. */
+  readonly provenRoom?: ReadonlyMap<string, string> | undefined
+  /** Whether a pod with a resource claim counts as not fitting. No placeholder can show that a device is free for it. */
+  readonly rejectsClaims?: boolean | undefined
 }
+
+type BatchSearch = Search & Pick<PlacementRequest, 'provenRoom'>
 
 /** Returns the predicted placement of each pod that its controller would recreate elsewhere, sorted by the pod's name. */
 export function placePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
@@ -106,14 +112,11 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
     .flatMap((host) => evict(snapshot, host))
     .toSorted((a, b) => hasRoom(b) - hasRoom(a) || hardestFirst(a, b))
   const duringDrain = new Map([...closed, ...closeNodes(snapshot, request.leaving, UNSCHEDULABLE)])
-  const search = { closed: duringDrain, preferred: joined, before }
-  const victims = preemptFor(
-    facts,
-    withoutNewRoom(facts, placeAll(snapshot, movers, search), request, search),
-    movers,
-    search,
-  )
-  const unplaced = [...new Set([...movers, ...victims])].filter((one) => !one.resident.host && !one.needsRoom)
+  const search = { closed: duringDrain, preferred: joined, before, provenRoom: request.provenRoom }
+  placeAll(snapshot, movers, search)
+  planRoom(facts, movers, request, search)
+  const victims = preemptFor(facts, movers, search)
+  const unplaced = [...new Set([...movers, ...victims])].filter(hasNoPlace)
   const placements = (): PodPlacement[] => movers.map(placementOf).toSorted((a, b) => (a.pod < b.pod ? -1 : 1))
   if (request.staysCordoned) return placements()
 
@@ -125,18 +128,26 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   return placements()
 }
 
-/** Marks the unplaced pods for which room will be made, and returns the others. */
-function withoutNewRoom(
-  facts: SchedulingFacts,
-  unplaced: readonly Mover[],
-  { getsRoom }: PlacementRequest,
-  search: Search,
-): Mover[] {
-  for (const mover of unplaced.filter(({ resident }) => getsRoom?.(resident.pod))) {
-    mover.wouldPreempt = placeholderPreempts(facts, mover.resident.pod, search)
-    mover.needsRoom = !mover.wouldPreempt
+const hasNoPlace = ({ resident, needsRoom }: Mover): boolean => resident.host === undefined && !needsRoom
+
+const UNPROVEN_CLAIM =
+  'it has a resource claim, and Kobe can neither tell whether a device is free nor make room for it'
+
+/** Marks the pods that may lack a place: either room will be made for them, or no placeholder can stand for them. */
+function planRoom(facts: SchedulingFacts, movers: readonly Mover[], request: PlacementRequest, search: Search): void {
+  const { getsRoom, rejectsClaims } = request
+  if (getsRoom === undefined) return
+  const whyNone = (pod: TrimmedPod): NoPlaceholder | undefined => {
+    if (claimsDevices(pod)) return 'Claim'
+    if (!getsRoom(pod)) return 'NoNewNode'
+    return placeholderPreempts(facts, pod, search) ? 'Preempts' : undefined
   }
-  return unplaced.filter(({ needsRoom }) => !needsRoom)
+  for (const mover of movers.filter(({ resident }) => resident.host === undefined || claimsDevices(resident.pod))) {
+    mover.noPlaceholder = whyNone(mover.resident.pod)
+    mover.needsRoom = mover.noPlaceholder === undefined
+    if (mover.noPlaceholder === 'Claim' && rejectsClaims)
+      mover.judgement = { verdict: 'DoesNotFit', reason: UNPROVEN_CLAIM }
+  }
 }
 
 export function uncordon(snapshot: Snapshot, names: Iterable<string> = []): void {
@@ -174,10 +185,10 @@ function hardestFirst({ resident: a }: Mover, { resident: b }: Mover): number {
 }
 
 /**
- * Places the pods, and returns those that found no node. A pod with affinity or spread constraints is tried again as
- * long as some pod found a node in the last round.
+ * Places the pods. A pod with affinity or spread constraints is tried again as long as some pod found a node in the
+ * last round.
  */
-function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search): Mover[] {
+function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: BatchSearch): void {
   const isUnplaced = ({ resident }: Mover): boolean => resident.host === undefined
   const dependsOnOthers = ({ resident: { pod } }: Mover): boolean =>
     affinityOf(pod).length + hardSpreadOf(pod).length > 0
@@ -186,25 +197,19 @@ function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search):
     const left = round.filter(isUnplaced)
     round = left.length === round.length ? [] : left.filter(dependsOnOthers)
   }
-  return movers.filter(isUnplaced)
 }
 
 /**
  * Simulates preemption for the unplaced pods, and returns the preempted ones. A preemption that would harm a budget or
  * a Service blocks the batch, so it is recorded but not simulated.
  */
-function preemptFor(
-  facts: SchedulingFacts,
-  unplaced: readonly Mover[],
-  movers: readonly Mover[],
-  search: Search,
-): Mover[] {
+function preemptFor(facts: SchedulingFacts, movers: readonly Mover[], search: Search): Mover[] {
   const snapshot = snapshotOf(facts)
   const taken = new Set(movers.map(({ resident }) => resident.pod))
   const moverOf = (resident: Resident, from: Host): Mover =>
     movers.find((one) => one.resident === resident) ?? { resident, from, judgement: { verdict: 'DoesNotFit' } }
-  const victims = unplaced
-    .filter(({ judgement }) => judgement.verdict === 'Unknown')
+  const victims = movers
+    .filter((mover) => hasNoPlace(mover) && mover.judgement.verdict === 'Unknown')
     .flatMap((mover) => {
       const found = findPreemption({ facts, search, taken }, mover.resident.pod)
       if (found === undefined) return []
@@ -231,7 +236,13 @@ const shapeOf = ({ metadata, spec }: TrimmedPod): string =>
  */
 const MAX_CHECKED_NODES = 100_000
 
-function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search): void {
+/** Frees the room of the pod's placeholder, and returns the nodes on which one is or was bound. */
+function takeReserved(snapshot: Snapshot, pod: TrimmedPod, { provenRoom }: Pick<BatchSearch, 'provenRoom'>): Host[] {
+  const proven = snapshot.host(provenRoom?.get(pod.metadata.uid) ?? '')
+  return snapshot.freeRoomOf(pod).concat(proven ?? [])
+}
+
+function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: BatchSearch): void {
   let { before } = search
   // A failed search checks every node, so replicas share its result until the snapshot changes.
   const failures = new Map<string, Found>()
@@ -239,11 +250,11 @@ function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search)
   let looks = 0
   for (const mover of movers) {
     const { pod } = mover.resident
-    const reserved = snapshot.freeRoomOf(pod)
+    const reserved = takeReserved(snapshot, pod, search)
     const known = failures.size === 0 || reserved.length > 0 ? undefined : failures.get(shapeOf(pod))
     const shortlist = looks > MAX_CHECKED_NODES ? shortlistFor(pod) : undefined
     const preferred = [...reserved, ...search.preferred]
-    const found = known ?? findPlace(snapshot, pod, { ...search, preferred, before, shortlist })
+    const found = known ?? findPlace(snapshot, pod, { ...search, preferred, reserved, before, shortlist })
     mover.judgement = found.judgement
     if (found.host === undefined) {
       failures.set(shapeOf(pod), found)

@@ -10,6 +10,7 @@ import type {
   NodeConstraints,
   NodeSelectorTerm,
   PodAffinityTerm,
+  PodSpec,
   Toleration,
   TrimmedPod,
 } from '../../api/builtin/pod.ts'
@@ -21,9 +22,10 @@ import { controllerKey } from '../drain/pod.ts'
 import { withoutChosenNode } from './kueue.ts'
 import type { SchedulingFacts } from './model.ts'
 import { HOSTNAME_LABEL } from './node-affinity.ts'
+import { type Rivalry, rivalryOf } from './placeholder-rivals.ts'
 import { affinityOf, refersTo } from './pod-affinity.ts'
 import { antiAffinityOf } from './pod-index.ts'
-import { hostPortsOf } from './requests.ts'
+import { hostPortsOf, shareHostPort } from './requests.ts'
 import type { Snapshot } from './snapshot.ts'
 import { snapshotOf } from './snapshot.ts'
 import { CORDON_TAINT, isTolerated, tolerates } from './taints.ts'
@@ -112,7 +114,7 @@ const awayFromPodsLike = ({ metadata: { namespace = '', labels = {} } }: Trimmed
 })
 
 /** Returns the terms for the pods with which this pod cannot share a node, with explicit namespaces. */
-function repulsions(snapshot: Snapshot, pod: TrimmedPod): PodAffinityTerm[] {
+function repulsions(snapshot: Snapshot, pod: TrimmedPod, { mostPerNode }: Rivalry): PodAffinityTerm[] {
   const isByNode = ({ topologyKey }: { readonly topologyKey: string }): boolean => topologyKey === HOSTNAME_LABEL
   // The API server has already merged the label keys into the selector of a running pod.
   const own = antiAffinityOf(pod)
@@ -126,9 +128,38 @@ function repulsions(snapshot: Snapshot, pod: TrimmedPod): PodAffinityTerm[] {
     .repelling(pod)
     .filter(({ owner, term }) => isByNode(term) && refersTo(snapshot, term, owner.pod, pod))
     .map(({ owner }) => owner.pod)
-  const keepsApart = hardSpreadOf(pod).some(isByNode) || hostPortsOf(pod).length > 0
-  const all = [...own, ...[...repelling, ...(keepsApart ? [pod] : [])].map(awayFromPodsLike)]
-  return [...new Map(all.map((term) => [JSON.stringify(term), term])).values()]
+  const keepsApart = mostPerNode === 1 || hostPortsOf(pod).length > 0
+  return [...own, ...[...repelling, ...(keepsApart ? [pod] : [])].map(awayFromPodsLike)]
+}
+
+const awayFromPlaceholders = (label: string, values: readonly string[]): PodAffinityTerm[] =>
+  values.length === 0
+    ? []
+    : [{ topologyKey: HOSTNAME_LABEL, labelSelector: { matchExpressions: [among(label, [...new Set(values)])] } }]
+
+/** Returns the terms that keep the placeholder off the nodes which would not take its pod. No node may be named, so a pod on each is. */
+function awayFromRivals({ rivals }: Rivalry, others: readonly TrimmedPod[]): PodAffinityTerm[] {
+  const { coming = [], present = [] } = Object.groupBy(rivals.values(), (rival) =>
+    others.includes(rival) ? 'coming' : 'present',
+  )
+  const uids = coming.map(({ metadata }) => metadata.uid)
+  return [...present.map(awayFromPodsLike), ...awayFromPlaceholders(Label.placeholderFor, uids)]
+}
+
+/**
+ * Returns the constraint that puts at most `mostPerNode` placeholders of the pod's workload on a node. The cordoned
+ * nodes count as domains without any placeholder, so the skew is that number.
+ */
+function spreadOf(pod: TrimmedPod, { mostPerNode }: Rivalry): Pick<PodSpec, 'topologySpreadConstraints'> {
+  if (mostPerNode === 1 || !Number.isFinite(mostPerNode)) return {}
+  const constraint = {
+    topologyKey: HOSTNAME_LABEL,
+    maxSkew: mostPerNode,
+    whenUnsatisfiable: 'DoNotSchedule',
+    nodeAffinityPolicy: 'Ignore',
+    labelSelector: { matchLabels: { [Label.placeholderGroup]: controllerKey(pod) } },
+  }
+  return { topologySpreadConstraints: [constraint] }
 }
 
 /** Returns the pod's tolerations, except for the cordon, with which the placeholder could land on a node that is to be drained. */
@@ -156,16 +187,23 @@ export function placeholderPlace(
   facts: SchedulingFacts,
   pod: TrimmedPod,
   { others, oldPool }: Neighbours,
-): NodeConstraints {
+): NodeConstraints & Pick<PodSpec, 'topologySpreadConstraints'> {
   const snapshot = snapshotOf(facts)
   const choices = nodeChoices(snapshot, pod, oldPool)
   const nodeSelectorTerms = choices.map((matchExpressions) => ({ matchExpressions: [...matchExpressions] }))
-  const terms = repulsions(snapshot, pod)
-  const apart = [pod, ...others].filter((other) => terms.some((term) => refersTo(snapshot, term, pod, other)))
-  const groups = among(Label.placeholderGroup, [...new Set(apart.map(controllerKey))])
-  const ofPlaceholders = { topologyKey: HOSTNAME_LABEL, labelSelector: { matchExpressions: [groups] } }
-  const repelled = apart.length === 0 ? terms : [...terms, ofPlaceholders]
+  const rivalry = rivalryOf(facts, pod, others)
+  const terms = repulsions(snapshot, pod, rivalry)
+  const apart = [pod, ...others].filter(
+    (other) => shareHostPort(pod, other) || terms.some((term) => refersTo(snapshot, term, pod, other)),
+  )
+  const all = [
+    ...terms,
+    ...awayFromPlaceholders(Label.placeholderGroup, apart.map(controllerKey)),
+    ...awayFromRivals(rivalry, others),
+  ]
+  const repelled = [...new Map(all.map((term) => [JSON.stringify(term), term])).values()]
   return {
+    ...spreadOf(pod, rivalry),
     tolerations: tolerationsOf(snapshot, pod),
     affinity: {
       ...(choices.every(({ length }) => length > 0) && {

@@ -26,6 +26,6 @@ test.each([
   const pods = [placementPod('api', 'n1', { cpu: '3', priority: 1000 }), placementPod('queue', 'n2', { cpu: '3' })]
   const facts = schedulingFacts({ nodes: [placementNode('n1'), placementNode('n2')], pods, priorityClasses })
   const [api] = placePods(facts, { leaving: ['n1'], getsRoom: () => true })
-  expect([api?.needsRoom !== undefined, api?.hasUnsafePlaceholder === true]).toEqual([getsRoom, !getsRoom])
+  expect([api?.needsRoom !== undefined, api?.noPlaceholder === 'Preempts']).toEqual([getsRoom, !getsRoom])
   expect(api?.preemption?.victims).toEqual(getsRoom ? undefined : [pods[1]])
 })

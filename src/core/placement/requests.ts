@@ -93,6 +93,9 @@ export function hostPortsOf({ spec = {} }: TrimmedPod): Partial<ContainerPort>[]
 
 const ANY_ADDRESS = '0.0.0.0'
 
+export const shareHostPort = (a: TrimmedPod, b: TrimmedPod): boolean =>
+  hostPortsOf(b).some((taken) => hostPortsOf(a).some((port) => portsCollide(port, taken)))
+
 export function portsCollide(a: Partial<ContainerPort>, b: Partial<ContainerPort>): boolean {
   if (a.hostPort !== b.hostPort || (a.protocol || 'TCP') !== (b.protocol || 'TCP')) return false
   const addresses = [a.hostIP || ANY_ADDRESS, b.hostIP || ANY_ADDRESS]

@@ -7,7 +7,7 @@ import type { SpreadConstraint, TrimmedPod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { type LabelSelector, selectorMatches } from '../../base/label-selector.ts'
 import type { PlacementNode } from './model.ts'
-import { nodeMatches } from './node-affinity.ts'
+import { HOSTNAME_LABEL, nodeMatches } from './node-affinity.ts'
 import { type Filter, type NodeCheck, type Snapshot, tally } from './snapshot.ts'
 import { untolerated } from './taints.ts'
 
@@ -23,25 +23,48 @@ export const topologySpread: Filter = (pod, snapshot) => {
   return (host) => checks.reduce<ReturnType<NodeCheck>>((reasons, check) => reasons ?? check(host), undefined)
 }
 
-function checkOf(constraint: SpreadConstraint, pod: TrimmedPod, snapshot: Snapshot): NodeCheck {
-  const { topologyKey, maxSkew, minDomains = 1 } = constraint
-  const { namespace = '', labels } = pod.metadata
+/** Returns a test for the pods that count against this constraint of the pod. */
+export function peerTest(constraint: SpreadConstraint, pod: TrimmedPod): (other: TrimmedPod) => boolean {
   const selector = selectorOf(constraint, pod)
+  return ({ metadata }) =>
+    !isEmpty(selector) && metadata.namespace === pod.metadata.namespace && selectorMatches(selector, metadata.labels)
+}
+
+/** Returns the number of peers in each domain that has any, and the lowest number in any domain, if `more` domains join and fill up. */
+function countPeers(constraint: SpreadConstraint, pod: TrimmedPod, snapshot: Snapshot, more = 0) {
+  const selector = selectorOf(constraint, pod)
+  const isPeer = peerTest(constraint, pod)
   const { key, domainOf } = eligibility(constraint, pod)
   const counts = new Map<string, number>()
-  for (const { pod: other, host } of isEmpty(selector) ? [] : snapshot.index.candidates(selector, [namespace])) {
-    const isPeer = other.metadata.namespace === namespace && selectorMatches(selector, other.metadata.labels)
-    if (host !== undefined && isPeer && !isDeleting(other)) tally(counts, domainOf(host.node), 1)
-  }
+  const candidates = isEmpty(selector) ? [] : snapshot.index.candidates(selector, [pod.metadata.namespace ?? ''])
+  for (const { pod: other, host } of candidates)
+    if (host !== undefined && isPeer(other) && !isDeleting(other)) tally(counts, domainOf(host.node), 1)
   const domains = snapshot.countDomains(key, domainOf)
-  const fewest = domains < minDomains || counts.size < domains ? 0 : Math.min(...counts.values())
-  const most = fewest + maxSkew - Number(selectorMatches(selector, labels))
+  const hasEmptyDomain = domains + more < (constraint.minDomains ?? 1) || counts.size < domains
+  return { counts, fewest: hasEmptyDomain ? 0 : Math.min(...counts.values()) }
+}
+
+function checkOf(constraint: SpreadConstraint, pod: TrimmedPod, snapshot: Snapshot): NodeCheck {
+  const { topologyKey, maxSkew } = constraint
+  const { counts, fewest } = countPeers(constraint, pod, snapshot)
+  const most = fewest + maxSkew - Number(selectorMatches(selectorOf(constraint, pod), pod.metadata.labels))
   return ({ node }) => {
     const domain = node.metadata.labels?.[topologyKey]
     if (domain === undefined) return UNLABELLED
     return (counts.get(domain) ?? 0) > most ? SKEWED : undefined
   }
 }
+
+export const spreadByNodeOf = (pod: TrimmedPod): SpreadConstraint[] =>
+  hardSpreadOf(pod).filter(({ topologyKey }) => topologyKey === HOSTNAME_LABEL)
+
+/** Returns how many pods like this one their spread by hostname allows on one new node. It is infinite if there is no limit. */
+export const mostOnNewNode = (pod: TrimmedPod, snapshot: Snapshot): number =>
+  Math.min(
+    ...spreadByNodeOf(pod)
+      .filter((constraint) => peerTest(constraint, pod)(pod))
+      .map((constraint) => countPeers(constraint, pod, snapshot, 1).fewest + constraint.maxSkew),
+  )
 
 /**
  * Returns true if the selector has no requirement. In a spread constraint such a selector counts no pods, although

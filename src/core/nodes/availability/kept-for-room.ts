@@ -1,18 +1,22 @@
 /** Keeps all pods of a batch on their nodes until the room that Kobe has asked an autoscaler for exists. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import type { Batch } from '../../../api/v1alpha1/batch-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { occupiesNode } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
+import { whyUnknown } from '../../placement/find-place.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { snapshotOf } from '../../placement/snapshot.ts'
 import { podsNeedingRoom } from '../limits/room.ts'
 import type { Placeholder, PlaceholderJob } from '../room-facts.ts'
 import { awaitsAutoscaler, isInOldPool, makesRoom, unboundPlaceholders } from '../state/make-room.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { bounded } from '../state/stored-lists.ts'
 import { displacedPods } from './evicted-pods.ts'
 import type { Kept } from './eviction-rules.ts'
 import { leavingNodes, podsOn } from './workloads.ts'
@@ -21,6 +25,24 @@ import { leavingNodes, podsOn } from './workloads.ts'
 export const lackingRoom = memoize((facts: RunFacts): TrimmedPod[] =>
   podsNeedingRoom(facts, [...leavingNodes(facts).values()]),
 )
+
+/**
+ * Returns the nodes of the placeholders for those pods of the batch whose place Kobe cannot predict. They are stored,
+ * because nothing else shows the room between the deletion of such a placeholder and the eviction of its pod.
+ */
+export function provenRoom(facts: RunFacts): Batch['provenRoom'] {
+  const { placeholders, scheduling } = facts.observed
+  if (!makesRoom(facts) || scheduling === undefined) return undefined
+  const stored = new Map(facts.batch?.provenRoom?.map(({ uid, node }) => [uid, node]))
+  const pods = [...leavingNodes(facts).keys()].flatMap((name) => podsOn(facts, name))
+  return bounded(
+    pods.flatMap((pod) => {
+      const { uid } = pod.metadata
+      const node = placeholders?.get(uid)?.pod?.spec?.nodeName || stored.get(uid)
+      return node && whyUnknown(pod, snapshotOf(scheduling)) ? { uid, node } : []
+    }),
+  )
+}
 
 /** Returns why no pod may move yet. Room that a pod leaves or is given could otherwise go to a placeholder that waits for a node. */
 export function missingRoom(facts: RunFacts): Problem | undefined {

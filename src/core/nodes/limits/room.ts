@@ -52,17 +52,27 @@ const closedToRetirement = memoize(
     ),
 )
 
+function roomRequest(facts: RunFacts): Pick<PlacementRequest, 'getsRoom' | 'provenRoom' | 'rejectsClaims'> {
+  if (!makesRoom(facts)) return {}
+  return {
+    getsRoom: (pod) => mayGetNewNode(facts, pod),
+    provenRoom: new Map(facts.batch?.provenRoom?.map(({ uid, node }) => [uid, node])),
+    // A pod that may wait for its own node finds its device there again.
+    rejectsClaims: !letsPodsWait(facts) && !overridesOf(facts.observed).allowNoRoom,
+  }
+}
+
 export function placementRequest(facts: RunFacts, going: readonly ClusterNode[]): PlacementRequest {
   const { observed } = facts
   const leaving = going.map(({ name }) => name)
-  const getsRoom = makesRoom(facts) ? (pod: TrimmedPod): boolean => mayGetNewNode(facts, pod) : undefined
+  const room = roomRequest(facts)
   if (keepsEmptiedNodes(facts.profile))
-    return { leaving, getsRoom, notInService: closedToRetirement(observed), staysCordoned: true }
+    return { leaving, ...room, notInService: closedToRetirement(observed), staysCordoned: true }
   const restricted = restrictedNodes(observed).flatMap((name) => facts.byName.get(name) ?? [])
   const namesOf = (members: readonly ClusterNode[]): Set<string> => new Set(members.map(({ name }) => name))
   return {
     leaving,
-    getsRoom,
+    ...room,
     notInService: namesOf(restricted.filter((member) => notInService(observed, member) !== undefined)),
     uncordoned: namesOf(restricted.filter(hasEarlyCordon)),
     // Storage operators pin their pods to a node, and relax their PodDisruptionBudget once they see its drain.
@@ -211,10 +221,13 @@ export function roomProblem(facts: RunFacts, going: readonly ClusterNode[]): Pro
   }
 }
 
-export const roomAdvice = (placements: readonly PodPlacement[], otherwise = 'make room'): string =>
-  placements.some(({ hasUnsafePlaceholder }) => hasUnsafePlaceholder)
-    ? 'create a PriorityClass with preemptionPolicy: Never, because a placeholder of any existing class could preempt pods'
+export function roomAdvice(placements: readonly PodPlacement[], otherwise = 'make room'): string {
+  if (placements.some(({ noPlaceholder }) => noPlaceholder === 'Preempts'))
+    return 'create a PriorityClass with preemptionPolicy: Never, because a placeholder of any existing class could preempt pods'
+  return placements.some(({ noPlaceholder }) => noPlaceholder === 'Claim')
+    ? 'add nodes with free devices yourself, and do not let Kobe make room'
     : otherwise
+}
 
 export function describePreemption({ pod, from, preemption }: PodPlacement): string {
   const { victims = [], harm } = preemption ?? {}

@@ -3,6 +3,8 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import { someOf } from '../../../base/some-of.ts'
+import type { NoPlaceholder } from '../../placement/model.ts'
 import { requestsOf } from '../../placement/requests.ts'
 import type { Note } from '../../plan.ts'
 import { windowSize } from '../run/make-room.ts'
@@ -26,5 +28,23 @@ export function roomNotes(facts: RunFacts, batches: readonly DrainedTogether[]):
   const pods = [...new Set(batches.flatMap(({ placements }) => placements.flatMap(({ needsRoom }) => needsRoom ?? [])))]
   const size = windowSize(facts, Math.max(...batches.map(({ members }) => members.length)))
   const message = `Kobe will ask the autoscaler for room for ${plural(pods.length, 'pod')}, with ${describeSize(pods)}, for ${plural(size, 'node')} at a time`
-  return pods.length === 0 ? [] : [note(NodeReason.RoomPending, message)]
+  return [...(pods.length === 0 ? [] : [note(NodeReason.RoomPending, message)]), ...withoutPlaceholders(batches)]
+}
+
+const WHY_NONE: Readonly<Record<NoPlaceholder, string>> = {
+  Claim: 'a placeholder cannot have a resource claim',
+  NoNewNode: 'a node that an autoscaler adds would be of no use',
+  Preempts: 'a placeholder could preempt other pods',
+}
+
+function withoutPlaceholders(batches: readonly DrainedTogether[]): Note[] {
+  const byCause = Map.groupBy(
+    batches.flatMap(({ placements }) => placements),
+    ({ noPlaceholder }) => noPlaceholder,
+  )
+  return [...byCause].flatMap(([cause, own]) => {
+    if (cause === undefined) return []
+    const pods = someOf([...new Set(own.map(({ pod }) => pod))])
+    return note(NodeReason.NoRoom, `no room is made for ${pods}, because ${WHY_NONE[cause]}`, 'Warning')
+  })
 }

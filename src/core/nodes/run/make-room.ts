@@ -11,6 +11,7 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
@@ -19,6 +20,7 @@ import { nodeOf } from '../../placement/future-nodes.ts'
 import { judgePod } from '../../placement/pending-pods.ts'
 import { placeholderPlace } from '../../placement/placeholder-place.ts'
 import { placeholderClass } from '../../placement/placeholder-priority.ts'
+import { rivalryOf } from '../../placement/placeholder-rivals.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
 import { lackingRoom, missingRoom } from '../availability/kept-for-room.ts'
 import { podState } from '../availability/pod-state.ts'
@@ -101,14 +103,34 @@ function maintenance(facts: RunFacts): Write[] {
     const node = name ? nodeOf(scheduling, name) : undefined
     return node !== undefined && (node.spec?.unschedulable === true || !hasReadyCondition(node))
   }
+  const misplaced = withMisplacedPlaceholders(facts)
   return [...placeholders].flatMap(([uid, { job, pod }]): Write[] => {
-    if (job === undefined || !waiting.has(uid) || isClosed(pod?.spec?.nodeName)) return deletions([{ job }])
+    const isUseless = !waiting.has(uid) || misplaced.has(uid) || isClosed(pod?.spec?.nodeName)
+    if (job === undefined || isUseless) return deletions([{ job }])
     const endsAt = facts.now + PLACEHOLDER_LIFE_MS
     const deadlineSeconds = Math.floor((endsAt - job.createdAt) / 1000)
     return endsAt - job.endsAt < EXTEND_AFTER_MS
       ? []
       : [{ kind: 'WritePlaceholder', change: 'Extend', job, deadlineSeconds }]
   })
+}
+
+const podsWithPlaceholders = memoize(
+  ({ observed: { scheduling, placeholders } }: RunFacts): TrimmedPod[] =>
+    scheduling?.pods.filter(({ metadata }) => placeholders?.has(metadata.uid)) ?? [],
+)
+
+/**
+ * Returns the UIDs of the pods whose placeholders are bound to nodes that would not take the pods themselves. No
+ * autoscaler acts for such a placeholder. The next one is made to avoid that node.
+ */
+function withMisplacedPlaceholders(facts: RunFacts): Set<string> {
+  const { scheduling, placeholders } = facts.observed
+  const misplaced = lackingRoom(facts).filter((pod) => {
+    const node = placeholders?.get(pod.metadata.uid)?.pod?.spec?.nodeName
+    return scheduling && node && rivalryOf(scheduling, pod, podsWithPlaceholders(facts)).rivals.has(node)
+  })
+  return new Set(misplaced.map(({ metadata }) => metadata.uid))
 }
 
 function withNextWrites(facts: RunFacts, step: Step): Step {
@@ -182,11 +204,10 @@ function podsToMakeRoomFor(facts: RunFacts): TrimmedPod[] {
 }
 
 function creations(facts: RunFacts, pods: readonly TrimmedPod[]): Write[] {
-  const { scheduling, placeholders } = facts.observed
+  const { scheduling } = facts.observed
   const { makeRoom } = facts.spec.drain
   if (scheduling === undefined || makeRoom === undefined) return []
-  const earlier = scheduling.pods.filter(({ metadata }) => placeholders?.has(metadata.uid))
-  const neighbours = { others: [...earlier, ...pods], oldPool: oldPoolLabels(facts) }
+  const neighbours = { others: [...podsWithPlaceholders(facts), ...pods], oldPool: oldPoolLabels(facts) }
   const priorityClassName = placeholderClass(scheduling)?.metadata.name
   const priority = priorityClassName === undefined ? {} : { priorityClassName }
   return pods.slice(0, WRITES_PER_PASS).map((pod) => ({

@@ -29,7 +29,7 @@ import { openBudgetsWith } from '../closed-budgets.ts'
 import { daemonsWith } from '../daemons.ts'
 import { newVictims } from '../evicted-pods.ts'
 import { awaitsSuccessors, keptPods } from '../index.ts'
-import { missingRoom } from '../kept-for-room.ts'
+import { missingRoom, provenRoom } from '../kept-for-room.ts'
 import { keptForProof } from '../proof/kept-pods.ts'
 import { soakEndsAt, soakProblem } from '../proof/proof.ts'
 import { withServiceSoak } from '../proof/service-soak.ts'
@@ -198,6 +198,7 @@ function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
   return omitUndefined<Batch>({
     ...batch,
     ...(evicts && { trial: trialPodOf(facts), movedClaims: movedClaims(facts, batch) }),
+    provenRoom: provenRoom(facts),
     awaitsSuccessors: waits || undefined,
     successorsReadyAt: batch.awaitsSuccessors && !waits ? formatTimestamp(facts.now) : batch.successorsReadyAt,
     startedFirst: bounded(
