@@ -7,6 +7,7 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf } from '../../api/resource.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { DISRUPTION_ANNOTATIONS, saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
+import { GROUP_SIZE } from '../../core/drain/pod-groups.ts'
 import { hasWaitedForNode } from '../../core/nodes/availability/pod-health.ts'
 import { DAEMON_EVICTION_ANNOTATIONS } from '../../core/nodes/run/stop-daemons.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
@@ -43,6 +44,7 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     annotations: each([
       'kubernetes.io/config.mirror',
       Annotation.waitForReady,
+      GROUP_SIZE,
       ...DISRUPTION_ANNOTATIONS,
       ...DAEMON_EVICTION_ANNOTATIONS,
     ]),

@@ -5,6 +5,7 @@ import { controllerOf } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { memoize } from '../../base/memoize.ts'
 import { CORDON_TAINT, isTolerated } from '../placement/taints.ts'
+import { groupKeyOf, groupSetOf, isGroupWorker } from './pod-groups.ts'
 
 export interface PodRef {
   readonly namespace: string
@@ -80,8 +81,12 @@ function deploymentOf(pod: TrimmedPod): string | undefined {
   return owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix) ? owner.name.slice(0, -suffix.length) : undefined
 }
 
-/** Returns the `Kind namespace/name` of the pod's Deployment or other controller, or of the pod itself if it has none. */
+/**
+ * Returns the `Kind namespace/name` of the pod's Deployment or other controller, or of the pod itself if it has none.
+ * The workers of a LeaderWorkerSet count for the StatefulSet of their leaders.
+ */
 export function ownerName(pod: TrimmedPod): string {
+  if (isGroupWorker(pod)) return `StatefulSet ${pod.metadata.namespace}/${groupSetOf(pod)}`
   const deployment = deploymentOf(pod)
   const { kind = 'Pod', name = pod.metadata.name } = controllerOf(pod) ?? {}
   return `${deployment === undefined ? kind : 'Deployment'} ${pod.metadata.namespace}/${deployment ?? name}`
@@ -95,11 +100,15 @@ export const isPreempted = ({ status }: TrimmedPod): boolean =>
 export const hasOperator = (pod: TrimmedPod): boolean =>
   /^(?!apps\/|batch\/).+\//.test(controllerOf(pod)?.apiVersion ?? '')
 
-/** Returns the UID of the pod's controller, or an empty string if it has none. */
-export const controllerKey = (pod: TrimmedPod): string => controllerOf(pod)?.uid ?? ''
+/**
+ * Returns what a pod has in common with its successor: the UID of its controller, or an empty string if it has none.
+ * The controller of a LeaderWorkerSet's workers is recreated with them, so the key of their group is returned instead.
+ */
+export const controllerKey = (pod: TrimmedPod): string =>
+  (isGroupWorker(pod) ? groupKeyOf(pod) : controllerOf(pod)?.uid) ?? ''
 
 /**
- * Groups pods by the UID of their controller. The operator supplies the result from its cache, in which a controller's
+ * Groups pods by their `controllerKey`. The operator supplies the result from its cache, in which a controller's
  * array stays the same object until one of its pods changes. Values memoized on such an array are therefore reused
  * across reconciles.
  */

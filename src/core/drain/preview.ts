@@ -17,7 +17,15 @@ import { budgetFailure, budgetName, budgetState, budgetsOf, exemptsUnready } fro
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DrainPolicy } from './model.ts'
-import { hasEmptyDirOnDisk, hasOperator, ownerName, podName, podsByController, toleratesCordon } from './pod.ts'
+import {
+  controllerKey,
+  hasEmptyDirOnDisk,
+  hasOperator,
+  ownerName,
+  podName,
+  podsByController,
+  toleratesCordon,
+} from './pod.ts'
 
 export const FINDINGS = {
   /** The pod's PodDisruptionBudget can never allow its eviction. */
@@ -195,12 +203,11 @@ const isOfBudget = (kind: DrainFindingKind): boolean => kind === 'ZeroBudget' ||
  * member.
  */
 function mayBeReleased(pod: TrimmedPod, { pods, budgets }: PreviewContext): boolean {
-  const { kind, uid = '' } = controllerOf(pod) ?? {}
-  if (kind !== 'StatefulSet') return hasOperator(pod)
+  if (controllerOf(pod)?.kind !== 'StatefulSet') return hasOperator(pod)
   const own = budgetsOf(pod, budgets)
   const siblings =
     podsByController(pods)
-      .get(uid)
+      .get(controllerKey(pod))
       ?.filter((one) => one !== pod) ?? []
   const isByName = own.some(({ spec }) => Object.values(spec.selector?.matchLabels ?? {}).includes(pod.metadata.name))
   return !isByName && siblings.length > 0 && siblings.every((one) => budgetsOf(one, own).length === 0)

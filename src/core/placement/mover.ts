@@ -1,9 +1,8 @@
 /** Describes a pod while its move is simulated, and reports where it ends up. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
-import { controllerOf } from '../../api/resource.ts'
 import { someOf } from '../../base/some-of.ts'
-import { podName } from '../drain/pod.ts'
+import { controllerKey, podName } from '../drain/pod.ts'
 import type { Judgement, NoPlaceholder, PodPlacement, Preemption } from './model.ts'
 import type { Host, Resident } from './snapshot.ts'
 
@@ -29,7 +28,7 @@ export function placementOf({
   const identity = {
     ...(noPlaceholder && { noPlaceholder }),
     pod: podName(pod),
-    controllerUid: controllerOf(pod)?.uid ?? '',
+    controllerUid: controllerKey(pod),
     from: from.node.metadata.name,
     ...(placeholders?.length && { placeholders }),
   }

@@ -6,12 +6,12 @@
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
-import { controllerOf, isDeleting } from '../../../api/resource.ts'
+import { isDeleting } from '../../../api/resource.ts'
 import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { podFilter } from '../../drain/pod.ts'
+import { controllerKey, podFilter } from '../../drain/pod.ts'
 import { priorityOf } from '../../placement/find-place.ts'
 import { isPlaceholder } from '../../placement/preemption.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
@@ -36,7 +36,7 @@ export const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly 
   scheduling === undefined ? [] : unsettledIn(scheduling.pods)
 
 export const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
-  Map.groupBy(unsettledPods(facts).filter(matches), (pod) => controllerOf(pod)?.uid)
+  Map.groupBy(unsettledPods(facts).filter(matches), controllerKey)
 
 const placedCount = (facts: RunFacts, uid: string): number =>
   podsOfController(facts, uid).filter((pod) => isLive(pod) && !lacksNode(pod)).length
@@ -99,9 +99,9 @@ export const hasDisplacedPods = (facts: RunFacts): boolean =>
 /** Returns true if pods that the running batch has evicted are still terminating. */
 export function isEvicting(facts: RunFacts): boolean {
   const { lock, entries } = facts
-  const evicted = new Set<string | undefined>(lock.evicted?.map(({ uid }) => uid))
+  const evicted = new Set(lock.evicted?.map(({ uid }) => uid))
   return unsettledPods(facts).some(
-    (pod) => isDeleting(pod) && entries.has(pod.spec?.nodeName ?? '') && evicted.has(controllerOf(pod)?.uid),
+    (pod) => isDeleting(pod) && entries.has(pod.spec?.nodeName ?? '') && evicted.has(controllerKey(pod)),
   )
 }
 
@@ -111,8 +111,7 @@ export function newVictims(facts: RunFacts): TrimmedPod[] {
   // The pods of a dead node have no records, so any pod that is created during its repair may replace one of them.
   const isRepairing = repairs > 0 && repairs >= batches + (batch ? 1 : 0)
   const isSuccessor = (pod: TrimmedPod): boolean =>
-    evicted.some(({ uid }) => uid === controllerOf(pod)?.uid) ||
-    (isRepairing && createdAt(pod) >= momentOf(startedAt, 0))
+    evicted.some(({ uid }) => uid === controllerKey(pod)) || (isRepairing && createdAt(pod) >= momentOf(startedAt, 0))
   const isPreemptor = (victim: TrimmedPod, pod: TrimmedPod): boolean =>
     (pod.status?.nominatedNodeName ?? nodeNameOf(pod)) === nodeNameOf(victim) &&
     priorityOf(pod) > priorityOf(victim) &&

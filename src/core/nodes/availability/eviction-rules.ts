@@ -11,6 +11,7 @@ import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { irreplaceableMembers } from './blocking-pods.ts'
 import { closedDuringDrain } from './closed-budgets.ts'
+import { groupOf } from './groups.ts'
 import { hasUnbudgetedMembers } from './pod-sets.ts'
 import { awaitingRestart } from './start-first.ts'
 import { webhookOrder } from './webhook-order.ts'
@@ -38,7 +39,9 @@ export const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingN
 
 /** Returns the workload's Ready pods that the drains of the batch have to move. */
 const podsToMove = (facts: RunFacts, workload: Workload): TrimmedPod[] =>
-  workloadHealth(facts, workload).ready.filter((pod) => isLeaving(facts, pod) && needsNewPlace(pod))
+  workloadHealth(facts, workload)
+    .ready.flatMap((pod) => groupOf(facts, pod))
+    .filter((pod) => isLeaving(facts, pod) && needsNewPlace(pod))
 
 /** Returns true if the batch would evict a pod that its StatefulSet would not recreate, and the StatefulSet has no PodDisruptionBudget. */
 function wouldLoseMember(facts: RunFacts, workload: Workload): boolean {

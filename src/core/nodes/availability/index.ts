@@ -33,6 +33,8 @@
  *   a Service over several workloads         one endpoint
  *   the Service of a webhook                                                         the pod that must admit its own successor
  *
+ * A group of a LeaderWorkerSet counts as one pod (`groups.ts`).
+ *
  * Rules 2 to 7 keep only Ready pods. No set keeps the pods of Jobs, or of workloads that opt out. A drain evicts
  * whatever no rule keeps, and the API server still enforces budgets. These are the exceptions:
  *
@@ -66,6 +68,7 @@ import {
   keptForWebhooks,
   type Rule,
 } from './eviction-rules.ts'
+import { groupOf } from './groups.ts'
 import { keptBySets } from './kept-by-sets.ts'
 import { keptForRoom } from './kept-for-room.ts'
 import { setsOf } from './pod-sets.ts'
@@ -154,7 +157,11 @@ export function podsReliedOn(facts: RunFacts, evicted: ReadonlySet<string>): Tri
   const isEvicted = ({ metadata }: TrimmedPod): boolean => evicted.has(metadata.uid)
   const going = evicted.size === 0 ? [] : leavingWorkloads(facts).flatMap(({ pods }) => pods.filter(isEvicted))
   const staying = [...new Set(going.flatMap((pod) => setsOf(facts, pod)))].flatMap(({ ready, mustStay, floor }) =>
-    ready.filter((pod) => !isEvicted(pod)).slice(0, Math.max(mustStay, floor?.count ?? 0)),
+    ready
+      .map((pod) => groupOf(facts, pod))
+      .filter((group) => !group.some(isEvicted))
+      .slice(0, Math.max(mustStay, floor?.count ?? 0))
+      .flat(),
   )
   // The test of a changed node evicts Ready pods outside of any drain, and relies on the other replicas meanwhile.
   const siblings = podsOfTestedControllers(facts).filter(isEndpoint)

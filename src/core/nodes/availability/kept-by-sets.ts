@@ -15,6 +15,7 @@ import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { mustStay } from './blocking-pods.ts'
 import { unsettledPods } from './evicted-pods.ts'
 import { evictionCandidates, isLeaving, type Kept, untilSuccessor } from './eviction-rules.ts'
+import { leaderOf } from './groups.ts'
 import { isPrimary } from './members.ts'
 import { createdAt } from './pod-health.ts'
 import { floorFor, type PodSet, setsOf } from './pod-sets.ts'
@@ -35,7 +36,7 @@ export function keptBySets(facts: RunFacts, keptEarlier: readonly Kept[]): Kept[
   const staying = new Set(keptEarlier.map(({ pod }) => pod))
   const candidates = evictionCandidates(facts).filter((pod) => !staying.has(pod))
   if (candidates.length === 0) return []
-  const going = new Set(pendingVictims(facts))
+  const going = new Set(pendingVictims(facts).map((pod) => leaderOf(facts, pod)))
   const kept: Kept[] = []
   for (const pod of candidates.toSorted(evictionOrderIn(facts))) {
     const hold = keptByOwnSets(facts, pod, going) ?? keptForVictims(facts, pod, going)
@@ -93,8 +94,9 @@ function keptForVictims(facts: RunFacts, pod: TrimmedPod, going: ReadonlySet<Tri
   return { pod, problem: problemOf(facts, pod, tight, `; its own successor would preempt a pod of ${tight.set.name}`) }
 }
 
-/** Returns the Ready pods that are lost if this pod is evicted: the pod itself, and those that its replacement would preempt. */
-const lostWith = (facts: RunFacts, pod: TrimmedPod): TrimmedPod[] => [pod, ...readyVictimsOf(facts, pod)]
+/** Returns the Ready replicas that are lost if this pod is evicted: its own, and those that its replacement would preempt. */
+const lostWith = (facts: RunFacts, pod: TrimmedPod): TrimmedPod[] =>
+  [pod, ...readyVictimsOf(facts, pod)].map((one) => leaderOf(facts, one))
 
 /** Counts the set's Ready pods that no drain evicts, and that go down with the batch's nodes. */
 const countUndrained = memoizePair(

@@ -9,6 +9,7 @@ import { memoize } from '../../../base/memoize.ts'
 import { lastingClaimsOf } from '../../drain/pod.ts'
 import { servicesOf } from '../../drain/services.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { hasGroups } from './groups.ts'
 import { workloadHealth } from './workload-health.ts'
 import { isEndpoint, isLive, podsOfService, type Workload, workloadOfPod } from './workloads.ts'
 
@@ -29,9 +30,10 @@ export function areMembers(pods: readonly TrimmedPod[]): boolean {
   return pods.every((pod) => isPinned(pod) || lastingClaimsOf(pod).some((claim) => users.get(claim)?.length === 1))
 }
 
-export const hasMembers = memoize(
-  ({ kind, pods }: Workload): boolean =>
-    kind === 'StatefulSet' || (kind === 'Other' && areMembers(pods.filter(isLive))),
+export const hasMembers = memoize((workload: Workload): boolean =>
+  workload.kind === 'Other'
+    ? areMembers(workload.pods.filter(isLive))
+    : workload.kind === 'StatefulSet' && !hasGroups(workload),
 )
 
 /** Returns the majority of this many members, or 0 for fewer than three, which cannot lose a member and still have a majority. */

@@ -10,6 +10,7 @@ import { resolveIntOrPercent } from '../../../api/quantity.ts'
 import { memoizePair } from '../../../base/memoize.ts'
 import { servicesOf } from '../../drain/services.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { hasGroups, isInBrokenGroup } from './groups.ts'
 import { hasMembers, majorityAmong } from './members.ts'
 import { lastingRefusal } from './refusals/refusals.ts'
 import { sicknessOf } from './sick-workloads.ts'
@@ -57,12 +58,12 @@ export interface PodSet extends Pick<WorkloadHealth, 'ready' | 'available' | 'ex
 
 /**
  * Returns the sets that the pod belongs to: one for its workload, and one for each Service that selects it. There are
- * none if the pod has no workload, or if its workload opts out.
+ * none if the pod has no workload, if its workload opts out, or if its group is down already.
  */
 export function setsOf(facts: RunFacts, pod: TrimmedPod): PodSet[] {
   const { scheduling } = facts.observed
   const workload = workloadOfPod(facts, pod)
-  if (scheduling === undefined || workload === undefined || workload.optsOut) return []
+  if (scheduling === undefined || workload === undefined || workload.optsOut || isInBrokenGroup(facts, pod)) return []
   const services = servicesOf(pod, scheduling.services)
   return [workloadSet(facts, workload), ...services.map((service) => serviceSet(facts, service))]
 }
@@ -90,7 +91,8 @@ export const hasUnbudgetedMembers = (facts: RunFacts, workload: Workload): boole
 
 /** Returns how many of the workload's pods must stay Ready. `whole` is the number of Ready pods once all expected pods are Ready. */
 function mustStayOf(facts: RunFacts, workload: Workload, whole: number): number {
-  const budget = budgetOfWorkload(facts, workload)
+  // A budget counts pods, and does not know that one eviction takes down a whole group.
+  const budget = hasGroups(workload) ? undefined : budgetOfWorkload(facts, workload)
   if (budget === undefined) return Math.max(1, whole - evictedAtOnce(workload))
   // If the budget itself keeps the last pod, Kobe lets the API server refuse the eviction, because that message says more.
   const { expectedPods = Number.POSITIVE_INFINITY, desiredHealthy = 0 } = budget.status ?? {}

@@ -18,13 +18,13 @@ import { awaitsAutoscaler, mayGetNewNode } from '../state/make-room.ts'
 import type { Problem } from '../state/problem.ts'
 import { drainStart, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { letsPodsWait } from '../state/surge.ts'
+import { replicasOf } from './groups.ts'
 import { isStarting, isStoppingInTime } from './pod-health.ts'
 import { podState } from './pod-state.ts'
 import { creationRefusal } from './refusals/refusals.ts'
 import {
   findWorkload,
   isEndpoint,
-  isLive,
   isNodeDown,
   isRevised,
   leavingNodes,
@@ -109,7 +109,7 @@ export const disturbedWorkloads = (facts: RunFacts): WorkloadHealth[] =>
 
 function podsByState(facts: RunFacts, workload: Workload): PodsByState {
   const { pods, wanted, object } = workload
-  const { ready = [], unready = [] } = Object.groupBy(pods.filter(isLive), (pod) =>
+  const { ready = [], unready = [] } = Object.groupBy(replicasOf(facts, workload), (pod) =>
     podState(facts, pod).kind === 'Ready' ? 'ready' : 'unready',
   )
   const reported = object?.spec.minReadySeconds ? (object.status?.availableReplicas ?? 0) : ready.length

@@ -14,7 +14,8 @@ import { labelsMatch } from '../../../base/label-selector.ts'
 import { memoize, memoizePair } from '../../../base/memoize.ts'
 import { budgetsOf } from '../../drain/budgets.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
-import { ownerName, podsByController } from '../../drain/pod.ts'
+import { controllerKey, ownerName, podsByController } from '../../drain/pod.ts'
+import { groupKeyOf } from '../../drain/pod-groups.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
@@ -83,7 +84,8 @@ const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSet
     index.set(workload.name, workload).set(workload.uid, workload)
   }
   for (const object of deployments) add('Deployment', object)
-  for (const object of statefulSets) add('StatefulSet', object)
+  // The workers of a LeaderWorkerSet belong to the workload of their leaders (`groups.ts`).
+  for (const object of statefulSets) if (groupKeyOf(object) === undefined) add('StatefulSet', object)
   for (const object of replicaSets) add('ReplicaSet', object)
   return index
 })
@@ -163,7 +165,7 @@ export const workloadNamed = (scheduling: SchedulingFacts, name: string): Worklo
   indexOf(scheduling).get(name)
 
 export const workloadOfPod = (facts: RunFacts, pod: TrimmedPod): Workload | undefined =>
-  findWorkload(facts, controllerOf(pod)?.uid)
+  findWorkload(facts, controllerKey(pod))
 
 export const allWorkloads = memoize((facts: RunFacts): readonly Workload[] => {
   const { scheduling } = facts.observed

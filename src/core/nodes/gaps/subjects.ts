@@ -10,8 +10,10 @@ import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { ownerName, podsByController } from '../../drain/pod.ts'
+import { isGroupWorker } from '../../drain/pod-groups.ts'
 import { podsByService, servicesOf } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { hasGroups } from '../availability/groups.ts'
 import { isInLoadBalancers, localServices } from '../availability/load-balancers.ts'
 import { areMembers, hasMembers, majorityAmong, namesMember } from '../availability/members.ts'
 import { kindKey, servesForOtherOwner } from '../availability/other-owners.ts'
@@ -98,7 +100,7 @@ function ownerSubjects(facts: RunFacts, scheduling: SchedulingFacts, pod: Trimme
   const name = ownerName(pod)
   const owner = controllerOf(pod)
   const workload = workloadNamed(scheduling, name)
-  if (workload !== undefined) return subjectsOfWorkload(workload)
+  if (workload !== undefined) return isGroupWorker(pod) ? [] : subjectsOfWorkload(workload)
   if (owner === undefined) return []
   const whole = { uid: owner.uid, name, loses: 'EveryPod', pods: podsOf(scheduling, owner.uid) } as const
   if (indexOf(scheduling).daemonSets.has(owner.uid)) return [whole]
@@ -108,7 +110,9 @@ function ownerSubjects(facts: RunFacts, scheduling: SchedulingFacts, pod: Trimme
 }
 
 export function subjectsOfWorkload(workload: Workload): Subject[] {
-  const { uid, name, pods, wanted } = workload
+  const { uid, name, wanted } = workload
+  // The requests of a LeaderWorkerSet go to its leaders, so a Ready worker does not end a gap.
+  const pods = hasGroups(workload) ? workload.pods.filter((pod) => !isGroupWorker(pod)) : workload.pods
   return withMajority({ uid, name, pods, loses: 'EveryPod' }, hasMembers(workload) ? wanted : 0)
 }
 

@@ -6,7 +6,7 @@ import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
 import { protectedPods } from '../../drain/do-not-disrupt.ts'
 import { isLongJob } from '../../drain/filters.ts'
-import { belongsToNode, isMirror, podName } from '../../drain/pod.ts'
+import { belongsToNode, controllerKey, isMirror, podName } from '../../drain/pod.ts'
 import { servedClaims } from '../../drain/successors.ts'
 import type { WorkloadFacts } from '../model.ts'
 
@@ -29,7 +29,7 @@ export function workloadOf(
     longJobs: moved.filter((pod) => isLongJob(pod, drain.waitCompleted?.matchLabels)).map(podName),
     tier: order.findLastIndex(runsTier) + 1,
     stateful: moved.some((pod) => servedClaims(pod).length > 0),
-    controllers: isInBatch ? moved.flatMap((pod) => controllerOf(pod)?.uid ?? []) : [],
+    controllers: isInBatch ? moved.flatMap((pod) => controllerKey(pod) || []) : [],
     jobs: isInBatch ? moved.filter(isRunningJob) : [],
     protectedPods: protectedPods(pods, now),
   }

@@ -12,6 +12,7 @@ import type { PodPlacement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import { whyHeld } from '../availability/blocking-pods.ts'
 import { awaitedDaemonSets } from '../availability/daemons.ts'
+import { groupOf } from '../availability/groups.ts'
 import { primaryServices } from '../availability/members.ts'
 import { budgetOfWorkload, majorityOf, workloadSet } from '../availability/pod-sets.ts'
 import { fullQuota } from '../availability/refusals/quotas.ts'
@@ -49,8 +50,8 @@ export function forecast(
       if (workload === undefined) return []
       const { ready } = workloadHealth(facts, workload)
       const moved = new Set(own.map(({ pod }) => pod))
-      if (ready.length === 0 || !ready.every((pod) => moved.has(podName(pod))))
-        return { gap: lostMajority(facts, workload, own) }
+      const isMoved = (pod: TrimmedPod): boolean => groupOf(facts, pod).some((one) => moved.has(podName(one)))
+      if (ready.length === 0 || !ready.every(isMoved)) return { gap: lostMajority(facts, workload, own) }
       const why = causeOfGap(facts, workload, own)
       const gap = why && gapOf(workload.name, why)
       if (!optsIn(facts, workload)) return { gap, start: misplacedOptIn(workload) }

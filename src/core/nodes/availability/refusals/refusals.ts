@@ -8,6 +8,7 @@ import { DEFAULT_REBOOT_SETTINGS } from '../../../../api/v1alpha1/provider-setti
 import { isRecord } from '../../../../base/is-record.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { describeViolations, standardsOf } from '../../../../base/pod-security/standards.ts'
+import { isGroupWorker } from '../../../drain/pod-groups.ts'
 import type { SchedulingFacts } from '../../../placement/model.ts'
 import { snapshotOf } from '../../../placement/snapshot.ts'
 import { hooksOf } from '../../state/hooks.ts'
@@ -41,7 +42,8 @@ export function creationRefusal({ observed }: RunFacts, { uid, object }: Workloa
 export function lastingRefusal(facts: RunFacts, workload: Workload): string | undefined {
   const { scheduling } = facts.observed
   const live = workload.pods.filter(isLive)
-  const refusal = live.length < workload.wanted ? creationRefusal(facts, workload) : undefined
+  const refusal =
+    live.filter((pod) => !isGroupWorker(pod)).length < workload.wanted ? creationRefusal(facts, workload) : undefined
   if (refusal !== undefined && !isQuotaJustFull(refusal)) return refusal
   // The newest pod is the model for the replacement, unless its StatefulSet has yet to update it to the current revision.
   const pod = live.reduce<TrimmedPod | undefined>(
@@ -50,8 +52,8 @@ export function lastingRefusal(facts: RunFacts, workload: Workload): string | un
   )
   if (scheduling === undefined || pod === undefined) return undefined
   const gate = gateRefusal(facts, ({ webhook }) => selectsPod(scheduling, webhook, pod.metadata))
-  if (workload.kind === 'StatefulSet' && isNewRevision(pod.metadata.labels?.[REVISION_HASH], workload.revision))
-    return gate
+  const hasOwnRevision = workload.kind === 'StatefulSet' && !isGroupWorker(pod)
+  if (hasOwnRevision && isNewRevision(pod.metadata.labels?.[REVISION_HASH], workload.revision)) return gate
   return (
     gate ??
     accountRefusal(scheduling, pod) ??
