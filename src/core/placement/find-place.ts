@@ -5,12 +5,13 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY, shortageOf } from './filters.ts'
+import { isPlacedByKueue, withoutChosenNode } from './kueue.ts'
 import { INLINE_DISKS, type Judgement } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
 import { isExtended, requestsOf } from './requests.ts'
 import type { Shortlist } from './shortlist.ts'
-import type { Host, NodeCheck, Snapshot } from './snapshot.ts'
-import { volumesOf } from './volume-filters.ts'
+import { freeOn, type Host, type NodeCheck, type Snapshot } from './snapshot.ts'
+import { disksOf } from './volume-filters.ts'
 
 export interface Search {
   /** The nodes that take no pods whatever the filters say, by their index `Host.at`, each with the reason. */
@@ -24,6 +25,8 @@ export interface Search {
   readonly before: number
   /** The only nodes that can have room for the pod. If it is set, no others are scanned. */
   readonly shortlist?: Shortlist | undefined
+  /** The nodes on which the scheduler has found room for the pod's placeholder. */
+  readonly reserved?: readonly Host[] | undefined
 }
 
 export interface Found {
@@ -42,7 +45,7 @@ export function closeNodes(
 }
 
 export function checkIn(snapshot: Snapshot, pod: TrimmedPod, search: Search): NodeCheck {
-  const filters = checkFor(pod, snapshot)
+  const filters = checkFor(withoutChosenNode(pod), snapshot)
   // Nodes that are not Ready are rejected even for a pod that tolerates everything, because it could be bound there but would not start.
   return (host) =>
     search.closed.get(host.at) ?? filters(host) ?? (hasReadyCondition(host.node) ? undefined : [NOT_READY])
@@ -53,7 +56,7 @@ export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): 
   const found = search.preferred.find((host) => check(host) === undefined) ?? scan(snapshot, check, search)
   const unknown = whyUnknown(pod, snapshot)
   if (typeof found === 'string') {
-    if (unknown !== undefined) return { judgement: judgeUnknown(snapshot, pod, search, unknown) }
+    if (unknown !== undefined) return placeUnknown(snapshot, pod, search, unknown)
     const preempts = snapshot.hosts.some((host) => fitsByPreemption(pod, host, check))
     return { judgement: preempts ? { verdict: 'Unknown', reason: PREEMPTS } : { verdict: 'DoesNotFit', reason: found } }
   }
@@ -70,7 +73,7 @@ export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): 
 export function constraintCheck(snapshot: Snapshot, pod: TrimmedPod): NodeCheck {
   const { nodeSelector, tolerations, volumes, affinity } = pod.spec ?? {}
   const spec = omitUndefined<NonNullable<TrimmedPod['spec']>>({
-    nodeSelector,
+    nodeSelector: isPlacedByKueue(pod) ? undefined : nodeSelector,
     tolerations,
     volumes,
     affinity: affinity?.nodeAffinity && { nodeAffinity: affinity.nodeAffinity },
@@ -79,11 +82,28 @@ export function constraintCheck(snapshot: Snapshot, pod: TrimmedPod): NodeCheck 
   return (host) => check({ ...host, residents: [], free: undefined })
 }
 
-/** Judges a pod whose placement cannot be predicted. It is known not to fit only if `constraintCheck` rejects every open node. */
-function judgeUnknown(snapshot: Snapshot, pod: TrimmedPod, { closed, before }: Search, reason: string): Judgement {
-  const check = constraintCheck(snapshot, pod)
-  const found = scan(snapshot, (host) => closed.get(host.at) ?? check(host), { closed, before, preferred: [] })
-  return typeof found === 'string' ? { verdict: 'DoesNotFit', reason: found } : { verdict: 'Unknown', reason }
+/**
+ * Judges a pod whose placement cannot be predicted, and that the filters accept nowhere. The node of its placeholder
+ * counts as its place. It is known not to fit only if `constraintCheck` rejects every open node.
+ */
+function placeUnknown(snapshot: Snapshot, pod: TrimmedPod, search: Search, reason: string): Found {
+  const { closed, before, reserved = [] } = search
+  const constraints = constraintCheck(snapshot, pod)
+  const loosely: NodeCheck = (host) => closed.get(host.at) ?? constraints(host)
+  const check = lacksNamespaces(pod, snapshot) ? loosely : checkIn(snapshot, pod, search)
+  const host = reserved.find((one) => check(withUnlistedDevices(one, pod)) === undefined)
+  if (host !== undefined) return { judgement: { verdict: 'Unknown', reason }, host }
+  const found = scan(snapshot, loosely, { closed, before, preferred: [] })
+  return {
+    judgement: typeof found === 'string' ? { verdict: 'DoesNotFit', reason: found } : { verdict: 'Unknown', reason },
+  }
+}
+
+/** Returns the node as if it had enough of the pod's extended resources that it does not list, which a DeviceClass may provide. */
+export function withUnlistedDevices(host: Host, pod: TrimmedPod): Host {
+  const listed = host.node.status?.allocatable ?? {}
+  const unlisted = [...requestsOf(pod)].filter(([resource]) => isExtended(resource) && !(resource in listed))
+  return unlisted.length === 0 ? host : { ...host, free: new Map([...freeOn(host), ...unlisted]) }
 }
 
 /** Returns the first node that passes the check, or a message that says why none does. */
@@ -106,10 +126,16 @@ function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Searc
 export function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
-  if (snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot))
+  if (isPlacedByKueue(pod)) return 'Kueue chooses its nodes'
+  if (lacksNamespaces(pod, snapshot))
     return 'its place depends on a namespace selector, and namespaces could not be listed'
   return usesDeviceClass(pod, snapshot) ? 'it gets an extended resource from dynamic resource allocation' : undefined
 }
+
+const lacksNamespaces = (pod: TrimmedPod, snapshot: Snapshot): boolean =>
+  snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot)
+
+export const claimsDevices = ({ spec }: TrimmedPod): boolean => (spec?.resourceClaims?.length ?? 0) > 0
 
 /** Returns true if a DeviceClass satisfies one of the pod's ordinary requests. Nodes need not list such a resource. */
 function usesDeviceClass(pod: TrimmedPod, snapshot: Snapshot): boolean {
@@ -123,14 +149,14 @@ function usesDeviceClass(pod: TrimmedPod, snapshot: Snapshot): boolean {
 
 /** Returns why the real scheduler may reject a node that the filters accept for this pod. Their rejections can still be trusted. */
 function whyItMayNotFit(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
-  const { resourceClaims = [], volumes = [] } = pod.spec ?? {}
-  if (resourceClaims.length > 0) return 'it claims dynamic resources'
+  const { volumes = [] } = pod.spec ?? {}
+  if (claimsDevices(pod)) return 'it claims dynamic resources'
   if (ephemeralClaimsOf(pod).length > 0) return 'its ephemeral volume has yet to be provisioned'
   if (volumes.some((volume) => INLINE_DISKS.some((disk) => disk in volume))) return 'it mounts a disk without a claim'
   const unbound = lastingClaimsOf(pod).find((claim) => !snapshot.volumes?.has(claim))
   if (unbound !== undefined)
     return snapshot.volumes ? `its claim ${unbound} is not bound` : 'PersistentVolumes could not be listed'
-  if (snapshot.csiNodes === undefined && volumesOf(pod, snapshot).some(({ spec }) => spec?.csi))
+  if (snapshot.csiNodes === undefined && disksOf(pod, snapshot).length > 0)
     return 'it mounts a CSI volume, and the attach limits in CSINodes could not be listed'
   return undefined
 }

@@ -1,10 +1,9 @@
 /** Describes a pod while its move is simulated, and reports where it ends up. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
-import { controllerOf } from '../../api/resource.ts'
 import { someOf } from '../../base/some-of.ts'
-import { podName } from '../drain/pod.ts'
-import type { Judgement, PodPlacement, Preemption } from './model.ts'
+import { controllerKey, podName } from '../drain/pod.ts'
+import type { Judgement, NoPlaceholder, PodPlacement, Preemption } from './model.ts'
 import type { Host, Resident } from './snapshot.ts'
 
 export interface Mover {
@@ -14,8 +13,7 @@ export interface Mover {
   preemption?: Preemption
   placeholders?: TrimmedPod[]
   needsRoom?: boolean
-  /** Set if no room is made for the pod, because its placeholder could preempt other pods. */
-  wouldPreempt?: boolean
+  noPlaceholder?: NoPlaceholder | undefined
 }
 
 export function placementOf({
@@ -25,12 +23,12 @@ export function placementOf({
   preemption,
   placeholders,
   needsRoom,
-  wouldPreempt,
+  noPlaceholder,
 }: Mover): PodPlacement {
   const identity = {
-    ...(wouldPreempt && { hasUnsafePlaceholder: true }),
+    ...(noPlaceholder && { noPlaceholder }),
     pod: podName(pod),
-    controllerUid: controllerOf(pod)?.uid ?? '',
+    controllerUid: controllerKey(pod),
     from: from.node.metadata.name,
     ...(placeholders?.length && { placeholders }),
   }
