@@ -49,7 +49,7 @@ test('no drain begins before the machine that was launched ahead exists and take
     status: { message: expect.stringContaining('yet to launch') },
   })
   const stuck = ahead({ taints: [{ key: 'network-not-ready', effect: 'NoSchedule' }] })
-  expect(firstBatch([...OLD, stuck]).next.status.message).toContain('w4: it takes no pods')
+  expect(firstBatch([...OLD, stuck]).next.status.message).toContain('w4: it has the taint')
 })
 
 test('unregistering warns of a group that is left at its raised size', () => {
