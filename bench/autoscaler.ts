@@ -1,9 +1,8 @@
 /**
  * Moves the pods of three full nodes to new machines under the real Karpenter: with its own drift, and with
- * `kobe node retire --make-room` at its defaults. `--services` gives each workload a Service, and then only reports the times.
+ * `kobe node retire --make-room` at its defaults. Each workload has a Service.
  */
 import { spawnSync } from 'node:child_process'
-import { parseArgs } from 'node:util'
 import { LOOPBACK_ONLY } from '../scripts/tests/loopback-only.ts'
 import { PODS } from '../src/api/builtin/pod.ts'
 import {
@@ -22,13 +21,11 @@ import { installCli } from '../test/support/harness/maintain-world.ts'
 import { until } from '../test/support/run.ts'
 import { requireTools } from './support/tools.ts'
 
-const MAX_RATIO = 1
-const GOAL_RATIO = 0.75
+const MAX_RATIO = 1.8
+const GOAL_RATIO = 1
 /** Karpenter's 20 s, and one more because a pod's start time is rounded down. */
 const NOMINATION_MS = 21_000
 const MAX_DRIFT_MS = 600_000
-
-const { values } = parseArgs({ options: { services: { type: 'boolean', default: false } } })
 
 /** Waits out the time for which Karpenter spares a node that it has chosen for a pod, which would be added to its drift. */
 async function awaitEndOfNominations({ client }: KarpenterControlPlane): Promise<void> {
@@ -64,23 +61,23 @@ async function compare(): Promise<number> {
   await using cleanup = new AsyncDisposableStack()
   const { cli } = cleanup.use(await installCli())
   const plane = await startKarpenterControlPlane(cleanup)
-  const hasServices = values.services
 
   console.error("moving the pods with Karpenter's drift")
-  const drifting = cleanup.use(await buildStandardCluster(plane, cli, { hasServices }))
+  const drifting = cleanup.use(await buildStandardCluster(plane, cli, { hasServices: true }))
   await awaitEndOfNominations(plane)
   const karpenterDrift = await measure(drifting, () => drift(plane, drifting))
   await drifting[Symbol.asyncDispose]()
 
   console.error(`${JSON.stringify(karpenterDrift)}\nmoving the pods with kobe node retire`)
-  const retiring = cleanup.use(await buildStandardCluster(plane, cli, { hasServices, newPool: 'good' }))
+  const retiring = cleanup.use(await buildStandardCluster(plane, cli, { hasServices: true, newPool: 'good' }))
   const kobe = await measure(retiring, () => retire(retiring))
 
   const ratio = Math.round((kobe.seconds / karpenterDrift.seconds) * 100) / 100
-  const ok = hasServices || kobe.seconds <= MAX_RATIO * karpenterDrift.seconds
-  const result = { ok, hasServices, ratio, goalRatio: GOAL_RATIO, meetsGoal: ratio <= GOAL_RATIO, kobe, karpenterDrift }
+  const ok = kobe.seconds <= MAX_RATIO * karpenterDrift.seconds
+  const result = { ok, ratio, goalRatio: GOAL_RATIO, meetsGoal: ratio <= GOAL_RATIO, kobe, karpenterDrift }
   console.log(JSON.stringify({ bench: 'autoscaler', ...result }, null, 2))
-  if (!ok) console.error(`expected Kobe to take at most drift's time, but it takes ${ratio} times as long`)
+  if (!ok)
+    console.error(`expected Kobe to take at most ${MAX_RATIO} times drift's time, but it takes ${ratio} times as long`)
   return ok ? 0 : 1
 }
 

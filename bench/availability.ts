@@ -25,6 +25,9 @@ const READY_AT_ONCE = FIVE_SERVICES.map((service) => ({ ...service, startSeconds
 /** The default rolling update of six replicas lets one go at a time, so each pod waits for the successor of the one before. */
 const SPREAD: readonly Service[] = [{ name: 'web', kind: 'Deployment', pods: 6, startSeconds: 0 }]
 
+/** The default soak of earlier releases is shorter, so both sides are given today's. */
+const SOAK = '30s'
+
 const { values } = parseArgs({
   options: { baseline: { type: 'string', default: 'de236b8d' }, rounds: { type: 'string', default: '3' } },
 })
@@ -42,7 +45,7 @@ async function withKobe(root: string, services: readonly Service[]) {
   console.error(`restarting with ${root === ROOT ? 'this checkout' : values.baseline}`)
   await using running = new AsyncDisposableStack()
   const world = await addKobe(running, bare, root)
-  await registerWithDefaults(world)
+  await registerWithDefaults(world, SOAK)
   const command = [`${root}/bin/kobe.js`, ...restartCommand(FIRST_WORKERS).split(' ')]
   const figures = await measure(services, () =>
     ok(NODE, command, { cwd: world.kobe.dir, env: world.kobe.env, timeoutMs: PATIENCE_MS }),

@@ -177,7 +177,7 @@ const PaceSchema = object('Pacing between batches.', {
   ),
   soakTime: optional(
     text(
-      "Kobe tests an updated, new or remaining node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods or ends a machine. Default: 1m if a health check has the role `Service`; otherwise 30s if nodes are replaced or removed, and a tenth of a batch's duration, up to 30s, if they return.",
+      'Kobe tests an updated, new or remaining node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods or ends a machine. Default: 1m if a health check has the role `Service`, and otherwise 30s.',
       DURATION_OR_ZERO,
     ),
   ),

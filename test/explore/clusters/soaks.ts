@@ -5,16 +5,13 @@ import { isReady, type Stored } from './api-server.ts'
 import { isDaemon } from './course.ts'
 import type { FaultContext } from './node-faults.ts'
 import { appsOf, forcesDrains, isSteady, type Scenario, soakTimeOf } from './scenario.ts'
-import { endsMachines } from './ways.ts'
 
 /** Kobe stores times in whole seconds. */
 const TOLERANCE_MS = 2_000
 
-/** The default has a lower limit only with a service check, and where a machine is ended. */
 function soakMsOf(scenario: Scenario): number {
   const hasCheck = scenario.ingredients.some(({ degradesPods }) => degradesPods)
-  const byDefault = endsMachines(scenario) ? '30s' : '0s'
-  return parseDuration(soakTimeOf(scenario) ?? (hasCheck ? '1m' : byDefault)) ?? 0
+  return parseDuration(soakTimeOf(scenario) ?? (hasCheck ? '1m' : '30s')) ?? 0
 }
 
 export class Soaks {

@@ -23,6 +23,13 @@ const BLOG: Service = { ...SHOP, name: 'blog', usesDns: false }
 /** By name, its only node would be patched last. */
 const LATE_SHOP: Service = { ...SHOP, startsOn: 'node4' }
 
+/** It has no probe, and crashes eight seconds after it has found the file that the patch creates on its node. */
+const fragile = (name: string, more: Partial<Service>): Service => ({
+  ...{ name, kind: 'Deployment', pods: 3, startSeconds: 0, isUnserved: true },
+  prelude: `trap 'exit 1' USR1; (until [ -e /machine/breaks-${name} ]; do sleep 1; done; sleep 8; kill -USR1 1) &`,
+  ...more,
+})
+
 const NODES = FIRST_WORKERS.map((name) => `--node ${name}`).join(' ')
 const QUICKLY = '--yes --settle-time 0s --soak 10s'
 const WINDOW = '--window 8s'
@@ -185,6 +192,36 @@ describe.runIf(needs('kubectl', 'cluster', 'prometheus'))('checks on real worker
     })
     expect(world.user.ran().slice(2).toSorted()).toEqual(FIRST_WORKERS)
     expect(new Set(failures.map((failure) => failure.split(':')[0]))).toEqual(new Set(['shop']))
+  })
+
+  test.each([
+    ['queue consumers on the last node', fragile('consumer', { startsOn: 'node4' }), 'default/consumer-'],
+    [
+      'a log shipper',
+      fragile('shipper', { kind: 'DaemonSet' }),
+      'DaemonSet default/shipper is not Ready again on node2',
+    ],
+  ])('at the default soak, a patch that crashes %s costs one node, also after --abort', async (_, victim, cause) => {
+    const flag = `/var/lib/machine/breaks-${victim.name}`
+    const patchWith = (program: string): void => {
+      for (const node of FIRST_WORKERS)
+        world.user.script(node, `${world.machines.enter(node)} sh -c 'mkdir -p /var/lib/machine; ${program} ${flag}'`)
+    }
+    const line = `kobe node maintain --yes --settle-time 0s ${NODES} -- ./patch.sh {node}`
+    await using services = await deployServices(world, [BLOG, victim])
+    patchWith('touch')
+    say(await expectEnd(world.shell(line), 9, 'Suspect: node2.', cause, '--resume --retry node2'))
+    expect([world.user.ran(), await cordons()]).toEqual([['node2'], ['node2: cordon']])
+    expect(services.nodesOf(victim.name)).toContain('node4')
+
+    say(await expectEnd({ ended: world.user.abort() }, 0, 'node2 stays cordoned'))
+    const output = await expectEnd(world.shell(line), 9, 'Suspect: node2.', cause)
+    say(output)
+    expect([world.user.ran(), await cordons()]).toEqual([['node2', 'node2'], ['node2: cordon']])
+
+    patchWith('rm -f')
+    say(await expectEnd(world.shell(advisedLine(output)), 0, '3 of 3 nodes done.'))
+    expect([services.unsettled(), await leftoversIn(world.client)]).toEqual([[], []])
   })
 
   test('after kill -9 in the wait for a check, a resume needs the checks again', async () => {

@@ -26,6 +26,7 @@ export const RUN_IN_ORDER = [
     'automatic-mode',
     'keep-services-up',
     'retire-a-node-pool',
+    'patch-gpu-nodes',
   ].map((name) => `docs/guides/${name}.md`),
   'docs/reference/simulated-nodes.md',
 ]

@@ -1205,7 +1205,7 @@ spec:
                       type: integer
                       default: 1
                     soakTime:
-                      description: "Kobe tests an updated, new or remaining node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods or ends a machine. Default: 1m if a health check has the role `Service`; otherwise 30s if nodes are replaced or removed, and a tenth of a batch's duration, up to 30s, if they return."
+                      description: "Kobe tests an updated, new or remaining node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods or ends a machine. Default: 1m if a health check has the role `Service`, and otherwise 30s."
                       pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
                       maxLength: 15
                       type: string

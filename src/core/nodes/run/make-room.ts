@@ -187,13 +187,15 @@ function handover(facts: RunFacts): Write[] {
 
 /**
  * Returns the pods of the window that fit nowhere and have no placeholder. A window opens when a pod of the batch lacks
- * room, or when the last pod of the previous window has moved.
+ * room, or when the last pod of the previous window has moved. Once the change is proven, it also moves on during a
+ * soak, so that the next machines are launched meanwhile.
  */
 function podsToMakeRoomFor(facts: RunFacts): TrimmedPod[] {
   const { placeholders } = facts.observed
   const leaving = [...leavingNodes(facts).values()]
   const busy = leaving.filter(({ name }) => podsOn(facts, name).some(needsNewPlace))
-  const isDue = busy.length === 0 ? placeholders?.size === 0 : lackingRoom(facts).length > 0
+  const isSoaking = facts.lock.proven === true && facts.lock.soakingPod !== undefined
+  const isDue = busy.length === 0 ? placeholders?.size === 0 : isSoaking || lackingRoom(facts).length > 0
   if (!isDue || leaving.some(({ node }) => node?.cordon === 'none')) return []
   const ahead = keepsEmptiedNodes(facts.profile) && !isCancelled(facts.observed) ? upcomingNodes(facts) : []
   const window = [...busy, ...ahead.filter(({ node }) => node?.cordon !== 'none')].slice(

@@ -26,6 +26,8 @@ export interface Service {
   /** The time until the server listens. With 0 it has no probe, and is Ready as soon as it runs. */
   readonly startSeconds: number
   readonly onOneNode?: boolean
+  /** No Service selects it, as is usual for the consumers of a queue. */
+  readonly isUnserved?: boolean
   /** The node on which all of its first pods start. Their successors may run anywhere. */
   readonly startsOn?: string
   /** Whether its server resolves a name for each request, and answers 503 if that fails. Its probe does not notice. */
@@ -115,9 +117,9 @@ export async function startServiceNodes(
   return bare
 }
 
-/** Registers the cluster with no health check, and with the default drain, pace and maxUnavailable. */
-export const registerWithDefaults = (world: RealNodes) =>
-  world.register('webhook', { drain: {}, pace: {}, nodeGroups: [{ name: 'workers', type: 'worker' }] })
+/** Registers the cluster with no health check, and with the default drain, canary and maxUnavailable. */
+export const registerWithDefaults = (world: RealNodes, soakTime = '2s') =>
+  world.register('webhook', { drain: {}, pace: { soakTime }, nodeGroups: [{ name: 'workers', type: 'worker' }] })
 
 export const restartCommand = (workers: readonly string[]): string =>
   `node rollout lab --restart ${workers.map((name) => `--node ${name}`).join(' ')}`
@@ -132,7 +134,8 @@ END
 
 export const MACHINE_VOLUME = { name: 'machine', hostPath: { path: '/var/lib/machine', type: 'DirectoryOrCreate' } }
 
-function render({ name, kind, pods, startSeconds, onOneNode, usesDns, prelude, annotations }: Service): object[] {
+function render({ name, kind, pods, startSeconds, onOneNode, usesDns, prelude, ...more }: Service): object[] {
+  const { annotations, isUnserved } = more
   const labels = { app: name }
   const selector = { matchLabels: labels }
   const isDaemon = kind === 'DaemonSet'
@@ -172,7 +175,7 @@ function render({ name, kind, pods, startSeconds, onOneNode, usesDns, prelude, a
     return { apiVersion, kind: 'Deployment', metadata: { name: `${name}-${index}` }, spec: ownSpec }
   }
   if (kind === 'Singles') return [service, ...Array.from({ length: pods }, single)]
-  return isDaemon ? [workload] : [service, workload]
+  return isDaemon || isUnserved ? [workload] : [service, workload]
 }
 
 const renderBudget = ({ name }: Service): object => ({

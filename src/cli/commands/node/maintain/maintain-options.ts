@@ -79,7 +79,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   {
     flags: '--soak <duration>',
     description:
-      'how long a moved pod must stay Ready on a patched node before more pods move (default: 1m with --healthy-if, otherwise a tenth of the time that a node took, up to 30s)',
+      'how long a moved pod must stay Ready on a patched node before more pods move (default: 1m with --healthy-if, and otherwise 30s)',
   },
   {
     flags: '--until <time>',
