@@ -13,7 +13,8 @@ const STOP_LAG_MS = 1_000
 /** How long pods must fail before their node becomes suspect. */
 const PATIENCE_MS = 120_000
 
-const isBackingOff = ({ status }: Stored): boolean => /BackOff/.test(JSON.stringify(status.containerStatuses ?? []))
+export const isBackingOff = ({ status }: Stored): boolean =>
+  /BackOff/.test(JSON.stringify(status.containerStatuses ?? []))
 
 export class BadChange {
   /** Whether a pod has failed through the change. That may stop an operation. */

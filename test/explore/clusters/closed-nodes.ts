@@ -9,7 +9,9 @@ import { isAutoscaled } from './full-nodes.ts'
 import { type FaultContext, type NodeFault, names, nodeTimeoutMs, type Result, takesPods } from './node-faults.ts'
 import { appsOf, type Closure } from './scenario.ts'
 
-const TAINTS: Readonly<Record<Closure['by'], { readonly key: string; readonly effect: string }>> = {
+const GPU = 'nvidia.com/gpu'
+
+const TAINTS: Readonly<Record<Exclude<Closure['by'], 'Gpus'>, { readonly key: string; readonly effect: string }>> = {
   NoSchedule: { key: 'example.com/agent-not-ready', effect: 'NoSchedule' },
   NoExecute: { key: 'example.com/agent-not-ready', effect: 'NoExecute' },
   NetworkUnavailable: { key: 'node.kubernetes.io/network-unavailable', effect: 'NoSchedule' },
@@ -40,6 +42,7 @@ export class ClosedNodes implements NodeFault {
     const { api, course } = context
     this.#context = context
     this.#closure = closure
+    for (const { metadata } of api.all(NODES)) this.#offerGpus(metadata.name, 4)
     course.onTarget.push((node) => {
       // A node that an autoscaler adds is closed from its start, and so before any moved pod.
       if (isAutoscaled(node)) this.#unused.add(node)
@@ -104,7 +107,8 @@ export class ClosedNodes implements NodeFault {
   ended({ phase, message, suspects }: Result): void {
     const { course, report, accepts } = this.#context
     const { by } = this.#closure
-    const namesCause = message.includes(TAINTS[by].key) || (this.#isCondition() && message.includes(by))
+    const namesCause =
+      message.includes(by === 'Gpus' ? GPU : TAINTS[by].key) || (this.#isCondition() && message.includes(by))
     // A new node that is closed from its start never enters service. It is a failed replacement, and needs no cordon.
     const isBlamed = (node: string): boolean =>
       suspects.includes(node) ||
@@ -161,7 +165,9 @@ export class ClosedNodes implements NodeFault {
   #changed(node: string): void {
     const { clock, scenario } = this.#context
     this.#unchanged.delete(node)
-    if (this.#isMended || this.#closed.has(node) || !takesPods(scenario, node)) return
+    const isSpared = this.#isMended || !takesPods(scenario, node)
+    if (isSpared) queueMicrotask(() => this.#offerGpus(node, 4))
+    if (isSpared || this.#closed.has(node)) return
     this.#hasClosed = true
     this.#closed.add(node)
     this.#context.course.faulty.add(node)
@@ -190,10 +196,17 @@ export class ClosedNodes implements NodeFault {
 
   #setTaint(name: string, isSet: boolean): void {
     const { api } = this.#context
+    this.#offerGpus(name, isSet ? 0 : 4)
+    if (this.#closure.by === 'Gpus') return
     const taint = TAINTS[this.#closure.by]
     const others = (api.get(NODES, { name }).spec?.taints ?? []).filter(({ key }: Stored) => key !== taint.key)
     const cordon = this.#closure.by === 'Cordon' && { unschedulable: isSet || null }
     api.patch(NODES, { name }, { spec: { taints: isSet ? [...others, taint] : others, ...cordon } })
+  }
+
+  #offerGpus(name: string, count: number): void {
+    const patch = { status: { allocatable: { [GPU]: `${count}` } } }
+    if (this.#closure.by === 'Gpus') this.#context.api.patch(NODES, { name }, patch, { subresource: 'status' })
   }
 
   #setCondition(name: string, isSet: boolean): void {

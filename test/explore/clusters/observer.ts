@@ -13,6 +13,7 @@ import type { Clock } from '../../../src/kube/clock.ts'
 import { isPrimary } from './activity.ts'
 import { closedGate } from './admission.ts'
 import { type FakeApiServer, hasLostPower, isPoweredOff, isReady, podsOfApp, type Stored } from './api-server.ts'
+import { BadAgent } from './bad-agent.ts'
 import { BadChange } from './bad-change.ts'
 import { BadSignal } from './bad-signal.ts'
 import { ClosedNodes } from './closed-nodes.ts'
@@ -37,8 +38,9 @@ export interface Verdict {
 const BOOT_MS = 60_000
 
 function startFaults(context: FaultContext): NodeFault[] {
-  return context.scenario.ingredients.flatMap(({ closesNodes, cutsPower, degradesPods }) => [
+  return context.scenario.ingredients.flatMap(({ breaksAgent, closesNodes, cutsPower, degradesPods }) => [
     ...(closesNodes ? [new ClosedNodes(context, closesNodes)] : []),
+    ...(breaksAgent ? [new BadAgent(context, breaksAgent)] : []),
     ...(cutsPower ? [new PowerCut(context, cutsPower)] : []),
     ...(degradesPods ? [new BadSignal(context, degradesPods)] : []),
   ])

@@ -54,9 +54,9 @@ export interface App {
   readonly later?: 'typo' | 'deploy' | 'grow' | 'shrink' | 'delete'
 }
 
-/** Each target gets a new taint of this effect, or this condition. A new node may also register with a cordon. */
+/** Each target gets a new taint of this effect or this condition, or lacks its GPUs. A new node may also register with a cordon. */
 export interface Closure {
-  readonly by: 'NoSchedule' | 'NoExecute' | 'NetworkUnavailable' | 'DiskPressure' | 'Cordon'
+  readonly by: 'NoSchedule' | 'NoExecute' | 'NetworkUnavailable' | 'DiskPressure' | 'Cordon' | 'Gpus'
   /** The node opens again after this time, which must cost no failure. Without it, the node stays closed until somebody mends it. */
   readonly forSeconds?: number
   /** Staying nodes close once the first drain is over, and not at the first cordon. */
@@ -91,6 +91,8 @@ export interface Ingredient {
   readonly breaksNodes?: { readonly how: keyof typeof FAILURES; readonly only?: string }
   /** When the first node goes down, the operator's watch of pods falls silent, and a pod of this app turns unready for a while. */
   readonly silences?: string
+  /** The name of the DaemonSet whose pods crash on targets, soon after each start. */
+  readonly breaksAgent?: string
   readonly closesNodes?: Closure
   readonly cutsPower?: PowerLoss
   readonly degradesPods?: Degradation
@@ -139,6 +141,7 @@ export const FAILURES = {
   image: { 'no-image': 'true' },
   crash: { 'crash-after': '1s', 'never-ready': 'true' },
   unready: { 'never-ready': 'true' },
+  lateCrash: { 'crash-after': '8s' },
 } as const
 
 /** Half of it still covers the slowest pod's stop. Time cannot jump in a run, so the default would double the cost of each block. */
@@ -414,7 +417,20 @@ export function generateScenario(seed: number): Scenario {
   const own = whole.ingredients.map((one) => (one.name === fault && random() < 0.5 ? delayed(one) : one))
   const isSlow = scenario.maxUnavailable > 1 && fate === 'returns' && random() < 0.6
   const slow: Ingredient[] = isSlow ? [{ name: 'slow-worker', slowWorker: between(2, 4) }] : []
-  return { ...whole, ingredients: [...own, ...full, ...force, ...slow] }
+  const shown = own.map((one) => (one.name === fault && random() < 0.35 ? hidden(one, fate, dice) : one))
+  return { ...whole, ingredients: [...shown, ...full, ...force, ...slow] }
+}
+
+/** Returns the fault in a form that no pod behind a Service shows. Nothing changes for the GPUs and agents of a staying node. */
+function hidden(fault: Ingredient, fate: Fate, { random }: ReturnType<typeof diceOf>): Ingredient {
+  const { name, apps = [], closesNodes, breaksNodes } = fault
+  const isChanged = fate !== 'removed'
+  if (closesNodes && isChanged) return { ...fault, closesNodes: { ...closesNodes, by: 'Gpus' } }
+  if (breaksNodes === undefined) return fault
+  if (isChanged && random() < 0.5)
+    return { name, apps: [...apps, { name: 'agent', kind: 'DaemonSet', replicas: 0 }], breaksAgent: 'agent' }
+  const consumers = apps.map((app): App => ({ ...app, isUnserved: true }))
+  return { name, apps: consumers, breaksNodes: { how: 'lateCrash', only: name } }
 }
 
 /** Returns the fault in the form that shows late: after a drain's last eviction, or near the end of a soak. */
