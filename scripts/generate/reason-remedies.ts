@@ -41,6 +41,7 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
     'Do nothing. The operation continues when a long job has finished, or a configured pause is over. See [the details](safeguards.md#long-jobs).',
   NoData:
     "Restore Kobe's access to the cluster or the provider. See [the details](../guides/runbook-rollout-stopped.md#the-operation-does-not-end).",
+  SetAside: 'Repair the nodes, and [resume the run](node-maintain.md#going-on-without-a-node).',
   CommandFailed: 'Read its output, check the node, and [resume the run](node-maintain.md#resuming-and-aborting).',
   LateReboot:
     'If your command reboots every node, resume with `--reboots`. Otherwise resume with a longer `--settle-time`, and with `--settle-every-node` if you had turned that off. See [the details](node-maintain.md#when-a-node-is-back).',

@@ -40,6 +40,8 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/results',
   'nodes/safeguards',
   'nodes/safeguards-wide',
+  'nodes/safeguards-set-aside',
+  'nodes/set-aside',
   'nodes/shared-clusters',
   'nodes/signals',
   'nodes/window',

@@ -148,6 +148,7 @@ const REMEDIES: Readonly<Record<string, Advice>> = {
   QuorumAtRisk: 'repair or remove the unhealthy member of etcd',
   NoData: "restore Kobe's access to the cluster and its provider",
   CommandFailed: "read the command's output, and check the node",
+  SetAside: 'repair the nodes that were set aside',
   DaemonSetsNotReady: 'read the log of that pod',
   LocalData: 'move the data and delete the volume, or accept its loss with --discard-volume',
   NodeTimeout: {

@@ -100,6 +100,18 @@ const LockSchema = object('The current operation, which locks the cluster agains
       { maxItems: MAX_BATCH },
     ),
   ),
+  failures: optional(
+    keyedList(
+      'In `kobe node maintain`, the workers whose failure `--max-failed` applies to.',
+      object('One node.', {
+        name: name('Name of the node.', { maxLength: 253 }),
+        message: text('What has failed.', { maxLength: 512 }),
+        verdict: choice(['SetAside', 'Blocked', 'OverLimit'] as const, 'Whether the run goes on without the node.'),
+      }),
+      ['name'],
+      { maxItems: MAX_BATCH },
+    ),
+  ),
   afterNode: optional(
     keyedList(
       'Nodes of the current or last batch whose `AfterNode` hooks have yet to run.',

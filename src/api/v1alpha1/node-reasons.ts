@@ -193,6 +193,12 @@ export const NodeReason = {
   ProviderRefused: 'ProviderRefused',
   /** The command that `kobe node maintain` ran for a node failed or was stopped. The node stays cordoned. */
   CommandFailed: 'CommandFailed',
+  /** The user has left the node out of a run with `--skip`. */
+  SkippedByName: 'SkippedByName',
+  /** A worker has failed, is down or is blocked, and `--max-failed` lets `kobe node maintain` go on without it. */
+  SetAside: 'SetAside',
+  /** A run leaves the node out, because Kobe runs on it, or reaches the API server only through it. */
+  NeededByRun: 'NeededByRun',
   /** A node rebooted after `kobe node maintain` had finished with it. */
   LateReboot: 'LateReboot',
   /** A node became NotReady after `kobe node maintain` had finished with it, and has not reported a new boot ID. As a warning: the evicted pods of a NotReady node may still run. */

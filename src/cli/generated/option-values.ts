@@ -166,6 +166,7 @@ export interface OptionValues {
   readonly settleTime?: string
   readonly simulateNodes?: string
   readonly size?: string
+  readonly skip?: readonly string[]
   readonly skipCheck?: readonly string[]
   readonly skipHostCheck?: boolean
   readonly soak?: string

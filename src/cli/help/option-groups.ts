@@ -9,9 +9,10 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
   'Clusters on this machine': /^(local|pool-file|no-pool|containers|kubernetes|nodes|strict|simulate-nodes|demo)$/,
   'Checks of simulated pods': /^(assume-present|assume-ready|declared-only|fail-on-references)$/,
   'The lease': /^(ttl|name|from|from-file|fresh|metadata|ensure|keepalive|idle-timeout)$/,
-  'Which nodes': /^(group|node|zone|label|older-than|only-if|if-.*)$/,
+  'Which nodes': /^(group|node|zone|label|older-than|skip|only-if|if-.*)$/,
   Pace: /^(max-unavailable|max-surge|cordon-all-old|settle-.*|soak|until|load-balancer-delay|(ask|command|node|drain)-timeout)$/,
-  'After a failure': /^(resume|retry|assume-done|abort|restart-id|no-reboots|keep-on-failure|report-dir|diagnostics)$/,
+  'After a failure':
+    /^(resume|max-failed|retry|assume-done|abort|restart-id|no-reboots|keep-on-failure|report-dir|diagnostics)$/,
   'Setting a safety rule aside':
     /^(force|force-drain-after|accept-damage|ignore-locks|discard-volume|allow-.*|skip-.*)$/,
   Waiting: /^(no-wait|timeout|wait-.*|exit-on-freeze|fail-on-left-out)$/,

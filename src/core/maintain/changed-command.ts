@@ -3,7 +3,7 @@
 import type { Node } from '../../api/builtin/node.ts'
 import { hasSucceeded } from './command-stage.ts'
 import { isSuspectOfRun } from './node-changes.ts'
-import { type CommandRecord, isFinished, isWrittenOff, type RunRecord } from './record.ts'
+import { type CommandRecord, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
 
 /** Returns the nodes whose command has succeeded with other arguments. A command without a digest counts as the same. */
 export const nodesWithOtherCommand = ({ commands, options }: RunRecord): string[] =>
@@ -21,7 +21,11 @@ export const nodesLeftWithOtherCommand = (record: RunRecord): string[] =>
 export function withChangedCommand(record: RunRecord, nodes: readonly Node[]): RunRecord {
   const suspects = new Set(nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name))
   const present = new Set(nodes.map(({ metadata }) => metadata.name))
-  const due = new Set(nodesWithOtherCommand(record).filter((name) => present.has(name) && !suspects.has(name)))
+  const due = new Set(
+    nodesWithOtherCommand(record).filter(
+      (name) => present.has(name) && !suspects.has(name) && !isSetAside(record, name),
+    ),
+  )
   if (due.size === 0) return record
   const commands = new Map(
     [...record.commands].flatMap(([name, one]): [string, CommandRecord][] => {

@@ -9,12 +9,23 @@ import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CommandFacts, ListedMachine } from '../nodes/provider-facts.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { currentBootId, hasStrayReboot, idOf, isChosen, isNamesake } from './node-changes.ts'
-import { type CommandRecord, isFinished, isWrittenOff, type RunOptions, type RunRecord, withCommand } from './record.ts'
+import {
+  type CommandRecord,
+  failureOf,
+  isFinished,
+  isSetAside,
+  isSkipped,
+  isWrittenOff,
+  type RunOptions,
+  type RunRecord,
+  withCommand,
+} from './record.ts'
 
 /** ssh exits with this code when its connection breaks, as it does in a reboot. */
 const CONNECTION_LOST = 255
@@ -140,30 +151,51 @@ export interface Circumstances {
   readonly isRetried?: boolean
 }
 
-const outdatedOf = memoize(({ outdated }: RunRecord): ReadonlySet<string> => new Set(outdated))
+const lateNodes = memoize(({ outdated = [], retaken = [] }: RunRecord) => new Set([...outdated, ...retaken]))
 
-export function stageOf(
-  record: RunRecord,
-  node: Node,
-  { leftOut, until, isDeleted, isRetried }: Circumstances,
-  now: number,
-): Stage {
+function whySetAside(record: RunRecord, name: string): CommandFacts['leftOut'] {
+  if (isSkipped(record, name)) return { reason: NodeReason.SkippedByName, message: 'it is named with --skip' }
+  const failure = failureOf(record, name)
+  return failure?.turn === 'None' ? { reason: NodeReason.SetAside, message: failure.why } : undefined
+}
+
+function whyLeftOut({ leftOut, until }: Circumstances, now: number): CommandFacts['leftOut'] {
+  if (leftOut !== undefined) return { reason: NodeReason.NeededByRun, message: leftOut }
+  const hasPassed = until !== undefined && now >= until
+  return hasPassed ? { reason: NodeReason.WindowClosed, message: 'the time of --until has passed' } : undefined
+}
+
+export function stageOf(record: RunRecord, node: Node, circumstances: Circumstances, now: number): Stage {
+  const { name } = node.metadata
+  const stage = ownStage(record, node, circumstances, now)
+  const failure = failureOf(record, name)
+  if (failure === undefined && !isSkipped(record, name)) return stage
+  const command = omitUndefined<CommandFacts>({
+    ...stage.command,
+    leftOut: whySetAside(record, name) ?? stage.command.leftOut,
+    isSetAside: isSetAside(record, name),
+    failure: failure && !failure.isBlocked ? (failure.hasBegun ? 'InCommand' : 'BeforeCommand') : undefined,
+  })
+  return { ...stage, command }
+}
+
+function ownStage(record: RunRecord, node: Node, circumstances: Circumstances, now: number): Stage {
   const { name } = node.metadata
   const command = record.commands.get(name)
   if (!isChosen(record, name) || isNamesake(record, node) || (command && isWrittenOff(command)))
     return { state: 'Running', command: { stage: 'NotChosen' } }
+  if (whySetAside(record, name) !== undefined)
+    return { state: 'Running', command: { stage: 'Due', keepsCordon: command !== undefined && !isFinished(command) } }
   if (command !== undefined && !command.retry)
-    return stageWithoutNode(command, isDeleted) ?? stageAfterStart(record, command, node, now)
-  const isPostponed = leftOut === undefined && now >= (until ?? Number.POSITIVE_INFINITY)
+    return stageWithoutNode(command, circumstances.isDeleted) ?? stageAfterStart(record, command, node, now)
   return {
     state: 'Running',
     command: omitUndefined({
       stage: 'Due',
-      leftOut: isPostponed ? 'the time of --until has passed' : leftOut,
-      isPostponed,
+      leftOut: whyLeftOut(circumstances, now),
       keepsCordon: command?.retry,
-      isRetried: isRetried || undefined,
-      goesLast: outdatedOf(record).has(name),
+      isRetried: circumstances.isRetried || undefined,
+      goesLast: lateNodes(record).has(name),
       hasStrayReboot: hasStrayReboot(record, node),
     }),
   }

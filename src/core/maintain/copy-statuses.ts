@@ -3,6 +3,7 @@
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { runMemoryOf } from '../nodes/state/lifetimes.ts'
 import { sameStatus } from '../status-equality.ts'
+import { withVerdicts } from './failures.ts'
 import type { RunRecord } from './record.ts'
 
 type Statuses = { readonly [Key in 'cluster' | 'operation']: RunRecord[Key] | undefined }
@@ -23,5 +24,5 @@ export function withStatuses(record: RunRecord, { cluster, operation }: Statuses
   // While an operation runs, its lock has these records, so they are copied only when it has ended.
   const kept = lock === undefined ? runMemoryOf(record.cluster?.operation ?? record.lastBatch ?? {}) : {}
   const lastBatch = group === undefined ? undefined : { group, ...kept }
-  return omitUndefined<RunRecord>({ ...record, cluster, operation, lastBatch })
+  return omitUndefined<RunRecord>({ ...withVerdicts(record, lock), cluster, operation, lastBatch })
 }

@@ -70,6 +70,21 @@ export interface RunOptions {
   /** In `kobe node maintain`, a salted digest of the present command with its arguments. */
   readonly commandDigest?: string
   readonly overrides?: Overrides
+  /** The workers that the user has left out by name. */
+  readonly skip?: readonly string[]
+  /** How many failed workers `kobe node maintain` goes on without. */
+  readonly maxFailed?: number
+}
+
+/** A worker that has failed in a way that `--max-failed` applies to. */
+export interface Failure {
+  readonly why: string
+  /** Set if its drain was known to be blocked, so that it does not count against the limit. */
+  readonly isBlocked?: true
+  /** Set if a command had begun on the node when it failed. */
+  readonly hasBegun?: true
+  /** When the node gets its next turn. With `First` it is not set aside, and with `None` it waits for another resume. */
+  readonly turn: 'First' | 'Last' | 'None'
 }
 
 /** The exit code of a command, or the reason why it has none. `Assumed` means that the user has declared the node done. */
@@ -136,6 +151,10 @@ export interface RunRecord {
   readonly boots?: readonly number[] | undefined
   /** The nodes that were finished with other arguments than the schedule has now. They get another turn, after all others. */
   readonly outdated?: readonly string[]
+  /** The nodes that an earlier night of the schedule has finished. They go after those that have been waiting since. */
+  readonly retaken?: readonly string[]
+  /** The failed workers, by name. An entry no longer counts once its node is finished. */
+  readonly failures?: Readonly<Record<string, Failure>>
   /** With `--replace`, a digest of the UID of each Node that has existed during the run, in the order of appearance. */
   readonly seen?: readonly number[]
   /** How many entries of `seen` were there when the run began. Later ones are possible replacements. */
@@ -183,11 +202,29 @@ export const isFinished = (command: CommandRecord | undefined): boolean => comma
 export const isWrittenOff = ({ vanished }: CommandRecord): boolean =>
   vanished === 'Tolerated' || vanished === 'Accepted'
 
-/** Returns the entries of the nodes whose command has started, and that are neither finished nor given up as vanished. */
-export const unfinishedCommands = ({ commands }: RunRecord): [string, CommandRecord][] =>
-  [...commands].filter(([, command]) => !isFinished(command) && !isWrittenOff(command))
+export const isSkipped = ({ options }: RunRecord, name: string): boolean => options.skip?.includes(name) === true
 
-export const finishedCount = ({ commands }: RunRecord): number => [...commands.values()].filter(isFinished).length
+export function failureOf(record: RunRecord, name: string): Failure | undefined {
+  const { failures = {}, commands } = record
+  const counts = Object.hasOwn(failures, name) && !isFinished(commands.get(name)) && !isSkipped(record, name)
+  return counts ? failures[name] : undefined
+}
+
+export const isSetAside = (record: RunRecord, name: string): boolean =>
+  isSkipped(record, name) || (failureOf(record, name)?.turn ?? 'First') !== 'First'
+
+/** Returns the entries of the nodes whose command has started, and that are not finished, unless the run goes on without them. */
+export const unfinishedCommands = (record: RunRecord): [string, CommandRecord][] =>
+  [...record.commands].filter(
+    ([name, command]) =>
+      !isFinished(command) &&
+      !isWrittenOff(command) &&
+      !isSkipped(record, name) &&
+      failureOf(record, name)?.turn !== 'None',
+  )
+
+export const finishedCount = (record: RunRecord): number =>
+  [...record.commands].filter(([name, command]) => isFinished(command) && !isSkipped(record, name)).length
 
 /** Returns the record with the node's entry set to `command`, or with the entry removed if `command` is undefined. */
 export function withCommand(record: RunRecord, node: string, command: CommandRecord | undefined): RunRecord {

@@ -10,11 +10,14 @@ import type { Suspicion } from '../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { after } from '../nodes/state/lifetimes.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
-import { currentBootId, idOf, isSubjectOf, isSuspectOfRun, nodesByName } from './node-changes.ts'
+import { failuresOf, withFailures, withNextTurns } from './failures.ts'
+import { currentBootId, idOf, isChosen, isSubjectOf, isSuspectOfRun, nodesByName } from './node-changes.ts'
 import {
   type CommandRecord,
   finishedCount,
   isFinished,
+  isSetAside,
+  isSkipped,
   type RunOptions,
   type RunRecord,
   unfinishedCommands,
@@ -63,12 +66,23 @@ function resumedCommand(
 export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: Resumption, now: number): RunRecord {
   // The stored `acceptDamage` is dropped, because accepting the workloads that one failure left unhealthy must not cover the next failure.
   const { acceptDamage: _spent, ...overrides } = record.options.overrides ?? {}
-  const options = { ...record.options, ...asked.options, overrides: { ...overrides, ...asked.options.overrides } }
+  const named = [...asked.retry, ...asked.assumeDone]
+  const skip = [...new Set([...(record.options.skip ?? []), ...(asked.options.skip ?? [])])]
+  const options = {
+    ...record.options,
+    ...asked.options,
+    overrides: { ...overrides, ...asked.options.overrides },
+    ...(skip.length > 0 && { skip: skip.filter((name) => !named.includes(name)) }),
+  }
   const present = nodesByName(nodes)
   const resumed = (name: string, stored: CommandRecord): CommandRecord => {
     const node = present.get(name)
     const decision = { isAssumed: asked.assumeDone.includes(name), isRetried: asked.retry.includes(name) }
-    if (node === undefined && !stored.retirement && (stored.vanished || decision.isAssumed))
+    if (
+      node === undefined &&
+      !stored.retirement &&
+      (stored.vanished || decision.isAssumed || isSetAside({ ...record, options }, name))
+    )
       return { ...withoutVerdicts(stored), vanished: 'Accepted' }
     return resumedCommand(stored, node, { ...decision, options }, now)
   }
@@ -84,13 +98,14 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
   const switchedOff = unreachableChosenNodes({ ...record, options }, nodes)
     .filter(({ metadata }) => asked.assumeDone.includes(metadata.name))
     .map((node) => [node.metadata.name, assumedEmpty(node, now)] as const)
-  return {
-    ...record,
+  const next = {
+    ...withFailures(record, failuresOf(record)),
     options,
     commands: new Map([...commands, ...switchedOff]),
     boots: undefined,
     earlierGaps: earlierGaps(record),
   }
+  return withNextTurns(next, present, named)
 }
 
 /**
@@ -117,10 +132,12 @@ function earlierGaps({ earlierGaps: earlier = [], operation }: RunRecord): reado
 }
 
 export const nodesInProgress = (record: RunRecord): ReadonlySet<string> =>
-  new Set([
-    ...(record.cluster?.operation?.batch?.nodes ?? []).map(({ name }) => name),
-    ...unfinishedCommands(record).map(([name]) => name),
-  ])
+  new Set(
+    [
+      ...(record.cluster?.operation?.batch?.nodes ?? []).map(({ name }) => name),
+      ...unfinishedCommands(record).map(([name]) => name),
+    ].filter((name) => isChosen(record, name) && !isSetAside(record, name)),
+  )
 
 /** Returns the batch with which a resumed run starts: the nodes that were in progress, with a new deadline. */
 function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: string): Batch | undefined {
@@ -151,7 +168,10 @@ function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: stri
  */
 export function interruptedTest(record: RunRecord, nodes: readonly Node[]): Suspicion | undefined {
   const { suspicion } = record.cluster?.operation ?? {}
-  const suspects = nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
+  const suspects = nodes
+    .filter(isSuspectOfRun)
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => !isSkipped(record, name))
   const isTested = (name: string): boolean =>
     suspicion?.nodes.includes(name) === true && (!!record.options.retirement || isFinished(record.commands.get(name)))
   if (suspicion === undefined || suspects.length === 0 || !suspects.every(isTested)) return undefined

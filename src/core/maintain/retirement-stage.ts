@@ -19,7 +19,7 @@ import { offerOf } from '../nodes/state/offer.ts'
 import { CORDON_TAINT } from '../placement/taints.ts'
 import { type Circumstances, hasSucceeded, type Stage, stageOf } from './command-stage.ts'
 import { currentBootId, idOf, isChosen } from './node-changes.ts'
-import { type CommandRecord, isFinished, type RetiredNode, type RunRecord, withCommand } from './record.ts'
+import { type CommandRecord, isFinished, isSkipped, type RetiredNode, type RunRecord, withCommand } from './record.ts'
 import { isRetired } from './retired-nodes.ts'
 
 const arrivals = memoize((seen: readonly number[]) => new Map(seen.map((id, index) => [id, index])))
@@ -49,6 +49,7 @@ function stayingStage(record: RunRecord, node: Node, startedAt: number): Stage {
   const stage = { state: 'Running', command: { stage: 'NotChosen' } } as const
   const isJoining = isStartingUp({ conditions: node.status?.conditions, createdAt: node.metadata.creationTimestamp })
   if (isRetired(node) || (isJoining && !isControlNode(node))) return { ...stage, unmanaged: true }
+  if (isSkipped(record, node.metadata.name)) return { ...stage, command: { ...stage.command, isSetAside: true } }
   if (!record.options.retirement?.replaces) return { ...stage, command: { ...stage.command, trialSince: startedAt } }
   const seenAtFirst = record.seenAtStart ?? seenAtCommands(record.commands)[0]
   const isNew = seenAtFirst !== undefined && isNewSince(record, seenAtFirst, node)

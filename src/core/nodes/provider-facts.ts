@@ -2,7 +2,9 @@
  * Defines what a provider reports: its machines, its scaling groups and its capabilities. `providers/provider.ts`
  * builds on these types.
  */
+
 import type { NodeSelector, NodeType } from '../../api/v1alpha1/node-group.ts'
+import type { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 
 /** The actual or desired settings of a machine. An absent field is unknown or not requested. */
 export interface Settings {
@@ -41,9 +43,11 @@ export interface CommandFacts {
   /** The node was in progress when the run stopped. */
   readonly isResumed?: boolean
   /** The reason why the command must not run for this node, if there is one. */
-  readonly leftOut?: string
-  /** Whether the node is left out only because the time of `--until` has passed. */
-  readonly isPostponed?: boolean
+  readonly leftOut?: { readonly reason: NodeReason; readonly message: string }
+  /** Whether the user accepts that the node is out of service, by `--skip` or `--max-failed`. It may still get a turn at the end. */
+  readonly isSetAside?: boolean
+  /** Set if the node has failed and counts against `--max-failed`. It says whether a command had begun by then. */
+  readonly failure?: 'BeforeCommand' | 'InCommand'
   /** Whether the node has rebooted outside its own turn, which suggests that a command reached the wrong machine. */
   readonly hasStrayReboot?: boolean
   /**
@@ -202,6 +206,8 @@ export interface Capabilities {
   readonly oldPool?: Pick<NodeSelector, 'matchLabels' | 'zones'> | undefined
   /** For how many nodes at a time a retirement makes room, if the user has set that. */
   readonly roomWindow?: number | undefined
+  /** How many failed workers the operation goes on without. It is absent where the user has no such choice. */
+  readonly maxFailed?: number | undefined
   /** Whether machines can be stopped, changed and started, as the strategy Restart requires. */
   readonly restart: boolean
   /** Whether machines can be restarted in place with `reboot`. This may be true even if `restart` is false. */

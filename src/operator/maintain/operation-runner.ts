@@ -14,7 +14,7 @@ import { describeEnding, type RunCheck, renderCheck } from '../../core/maintain/
 import { withFinishedNodes } from '../../core/maintain/command-stage.ts'
 import { needsCopy, withStatuses } from '../../core/maintain/copy-statuses.ts'
 import { hasRebooted, isSubjectOf } from '../../core/maintain/node-changes.ts'
-import type { CommandOutcome, RunRecord } from '../../core/maintain/record.ts'
+import { type CommandOutcome, isSkipped, type RunRecord } from '../../core/maintain/record.ts'
 import { resumedStatus } from '../../core/maintain/resume.ts'
 import { renderCluster, renderOperation, requestOf } from '../../core/maintain/run-objects.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
@@ -104,7 +104,8 @@ export class OperationRunner {
     )
     const { operation: _claimedLater, failedChanges: _resumedFirst, ...status } = record.cluster ?? {}
     // The planner puts failed nodes last, but a node whose command has already started must go first, so it is not listed as failed.
-    const failedNodes = status.failedNodes?.filter((name) => !record.commands.has(name)) ?? []
+    const failedNodes =
+      status.failedNodes?.filter((name) => !record.commands.has(name) && !isSkipped(record, name)) ?? []
     const idle: ManagedClusterStatus = { ...status, failedNodes, state: 'Running' }
     await patchStatus(client, caches.clusters, cluster, idle)
     return runner

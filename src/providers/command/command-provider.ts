@@ -37,7 +37,7 @@ import { COMMAND_PROVIDER } from '../../core/nodes/state/command.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
-import { type ClusterApi, type Machine, type Provider, ProviderError } from '../provider.ts'
+import { type ClusterApi, type Machine, type Provider, type ProviderCapabilities, ProviderError } from '../provider.ts'
 import { withClusterApi } from '../with-cluster-api.ts'
 
 export interface CommandProviderOptions {
@@ -89,6 +89,23 @@ function machineAt(node: Node, stage: ReturnType<typeof stageOf>, isResumed: boo
     type: isControlNode(node) ? 'control' : 'worker',
     ...stage,
     ...command,
+  }
+}
+
+function capabilitiesOf(record: RunRecord): ProviderCapabilities {
+  const commandLine = wayOfRun(record.options)
+  return {
+    commandLine,
+    oldPool: oldPoolOf(record),
+    roomWindow: record.options.roomWindow,
+    maxFailed: commandLine === 'Maintain' ? (record.options.maxFailed ?? 0) : undefined,
+    // The machines are derived from the Nodes, so a Node without one has only just joined, and is not missing from a list.
+    sharesCluster: true,
+    reboot: true,
+    restart: false,
+    replace: false,
+    upgrade: false,
+    changes: new Set(),
   }
 }
 
@@ -189,18 +206,7 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
 
   return {
     type: COMMAND_PROVIDER,
-    capabilities: () => ({
-      commandLine: wayOfRun(store.record.options),
-      oldPool: oldPoolOf(store.record),
-      roomWindow: store.record.options.roomWindow,
-      // The machines are derived from the Nodes, so a Node without one has only just joined, and is not missing from a list.
-      sharesCluster: true,
-      reboot: true,
-      restart: false,
-      replace: false,
-      upgrade: false,
-      changes: new Set(),
-    }),
+    capabilities: () => capabilitiesOf(store.record),
     listMachines: (cluster) => withClusterApi(cluster, async (api) => machinesOf(api)),
     reboot: (cluster, name) =>
       withClusterApi(cluster, async (api) => {

@@ -3,7 +3,6 @@
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import type { NodeSelector } from '../../../src/api/v1alpha1/managed-cluster.ts'
-import { plannedNodes } from '../../../src/cli/commands/node/maintain/complete-plan.ts'
 import { RUN_DEFAULTS } from '../../../src/cli/commands/node/maintain/maintain-options.ts'
 import { nodesToGiveBack } from '../../../src/cli/commands/node/maintain/retirement.ts'
 import type { RunCheck } from '../../../src/core/maintain/checks.ts'
@@ -15,6 +14,7 @@ import { nodesToRetire } from '../../../src/core/maintain/retired-nodes.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import type { Log } from '../../../src/kube/log.ts'
+import { type Answers, chooseNodes, plannedNodes } from '../../../src/operator/maintain/choose-nodes.ts'
 import { releaseNodes } from '../../../src/operator/maintain/node-marks.ts'
 import { OperationRunner, type RunnerChecks } from '../../../src/operator/maintain/operation-runner.ts'
 import { RunLock } from '../../../src/operator/maintain/run-lock.ts'
@@ -39,6 +39,8 @@ export interface VirtualRun {
   /** Default: it reboots the node. */
   readonly command?: (node: string) => Promise<CommandOutcome>
   readonly retry?: readonly string[]
+  /** Returns the exit code of `--only-if` for a node. */
+  readonly onlyIf?: (node: string) => number
   /** Chooses the nodes of a retirement. */
   readonly selector?: NodeSelector
   /** The process is killed as soon as this returns true for the operation's status. */
@@ -73,6 +75,14 @@ function firstRecord({ api, clock }: RunWorld, { options, selector }: VirtualRun
     ...(selector && { nodes: nodesToRetire(selector, api.all(NODES)) }),
     commands: new Map(),
   }
+}
+
+function answersOf(onlyIf: (node: string) => number, nodes: readonly Stored[]): Answers {
+  const { unneeded = [], unanswered = [] } = Object.groupBy(
+    nodes.map(({ metadata: { name } }) => ({ node: name, why: `--only-if exited with ${onlyIf(name)}` })),
+    ({ node }) => ['needed', 'unneeded'][onlyIf(node)] ?? 'unanswered',
+  )
+  return { unneeded, unanswered }
 }
 
 /** Starts a run, or resumes the one that the cluster has. It returns the operation's last status, and its timeline. */
@@ -113,7 +123,16 @@ export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
       startHost: async () => ({ client: new FakeApiServer(clock).client(), close: async () => undefined }),
     }),
   )
-  const plan = await driven(world, runner.plan(life.signal))
+  const { onlyIf } = run
+  const renewal = { id: `maintain-${clock.now()}`, startedAt: new Date(clock.now()).toISOString() }
+  const { plan } = await driven(
+    world,
+    chooseNodes({
+      ...{ runner, store, nodes: api.all(NODES), signal: life.signal },
+      ask: onlyIf && (async (nodes) => answersOf(onlyIf, nodes)),
+      renew: resumed && options.scheduled ? () => ({ ...renewal, options: record.options }) : undefined,
+    }),
+  )
   const die = async (): Promise<void> => {
     life.abort()
     lock.lost ??= 'the process is dead'

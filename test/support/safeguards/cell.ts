@@ -56,6 +56,7 @@ export class Cell {
   /** The user's health check, which a hazard may set before the operation begins. */
   check: Check | undefined
   readonly #trace: Trace | undefined
+  readonly #deadWorker: string | undefined
   readonly #targetListeners: Listener<string>[] = []
   readonly #downListeners: Listener<string>[] = []
   readonly #endListeners: (() => void)[] = []
@@ -70,6 +71,7 @@ export class Cell {
     this.taken = [...chosen, ...this.companions]
     this.targets = new Set(staying)
     this.#trace = trace
+    this.#deadWorker = hazard.deadWorker
     this.api.listeners.push(({ type, object, old }) => {
       if (object.kind === 'Node' && type !== 'DELETED') this.#nodeChanged(object, old)
       else if (object.kind === 'ConfigMap' && object.metadata.name === MACHINES.name) this.#machinesChanged(object, old)
@@ -185,7 +187,7 @@ export class Cell {
     const isTarget = old
       ? hasGone && ['bootID', 'kubeletVersion'].some(differs)
       : hasGone || !this.companions.includes(name)
-    if (!isTarget || this.targets.has(name)) return
+    if (!isTarget || this.targets.has(name) || name === this.#deadWorker) return
     this.targets.add(name)
     this.say(`${name} ${old ? 'has changed' : 'joins'}`)
     // A write from here would reach the other listeners before the change that caused it.
@@ -195,7 +197,12 @@ export class Cell {
   #machinesChanged(machines: Stored, old: Stored): void {
     const before = recordsOf(old)
     for (const [name, machine] of recordsOf(machines))
-      if (machine.type === 'worker' && isGoingDown(machine) && !isGoingDown(before.get(name)))
+      if (
+        machine.type === 'worker' &&
+        name !== this.#deadWorker &&
+        isGoingDown(machine) &&
+        !isGoingDown(before.get(name))
+      )
         this.goesDown(name, `is ${machine.upgradingTo ? 'upgrading' : machine.state.toLowerCase()}`)
   }
 

@@ -77,6 +77,9 @@ export interface Settings {
   /** Only an operator has this setting. */
   readonly onTimeout?: 'Force'
   readonly overrides?: Overrides
+  /** Only a command line has these two. */
+  readonly maxFailed?: number
+  readonly skip?: readonly string[]
 }
 
 export interface Hazard {
@@ -92,6 +95,8 @@ export interface Hazard {
   readonly companions?: readonly string[]
   /** Whether those have a taint that no pod tolerates. */
   readonly closesCompanions?: boolean
+  /** A further worker, which is switched off before the apps are installed. `besideDeadWorker` sets it. */
+  readonly deadWorker?: string
   readonly apps: readonly Workload[]
   readonly settings?: Settings
   /** Runs before the apps are installed. */
@@ -111,6 +116,15 @@ export function widened(hazard: Hazard): Hazard {
   const companions = [LEAD, 'worker-91', 'worker-92'].slice(0, Math.max(1, 4 - (hazard.chosen ?? 2)))
   return { ...hazard, companions, settings: { ...hazard.settings, maxUnavailable: 3 } }
 }
+
+const DEAD = 'worker-99'
+
+/** Returns the hazard in a cluster with a dead worker, which the user has set aside in the given way. */
+export const besideDeadWorker = (hazard: Hazard, by: 'skip' | 'maxFailed'): Hazard => ({
+  ...hazard,
+  deadWorker: DEAD,
+  settings: { ...hazard.settings, ...(by === 'skip' ? { skip: [DEAD] } : { maxFailed: 1 }) },
+})
 
 export const byFate =
   (expectations: Readonly<Record<Fate, Expectation>>) =>

@@ -15,6 +15,14 @@ import type { Way } from './ways.ts'
 /** The apps start and then run steadily for a while. No step is so long that a node's Lease would expire. */
 const SETTLING_MS = [1_000, 1_000, 1_000, 30_000, 30_000, 30_000, 30_000, 1_000]
 
+async function addDeadWorker(cell: Cell, name: string): Promise<void> {
+  const isUp = (): boolean => isReady(cell.node(name) ?? { metadata: {} })
+  cell.launch(name, {})
+  while (!isUp()) await cell.clock.advance(1_000)
+  cell.request(name, 'Stopping')
+  while (isUp()) await cell.clock.advance(5_000)
+}
+
 /** The apps are installed here and not by the scenario, because a hazard may have to label the nodes first. */
 async function install(cell: Cell, hazard: Hazard): Promise<void> {
   const { api, clock, chosen } = cell
@@ -35,6 +43,7 @@ async function install(cell: Cell, hazard: Hazard): Promise<void> {
   while (!cell.companions.every((name) => isReady(cell.node(name) ?? { metadata: {} }))) await clock.advance(1_000)
   for (const name of hazard.closesCompanions ? cell.companions : [])
     cell.taint(name, { key: 'example.com/spare', effect: 'NoSchedule' })
+  if (hazard.deadWorker) await addDeadWorker(cell, hazard.deadWorker)
   hazard.prepare?.(cell)
   tenants.install()
   for (const ms of SETTLING_MS) await (ms > 1_000 ? clock.skip(ms) : clock.advance(ms))

@@ -8,8 +8,8 @@ import type { Verdict } from './judge.ts'
 import { runCell } from './run-cell.ts'
 import { WAYS, type WayName } from './ways.ts'
 
-const hazards = Object.keys(HAZARDS) as HazardName[]
-const ways = Object.keys(WAYS) as WayName[]
+const ALL_HAZARDS = Object.keys(HAZARDS) as HazardName[]
+const ALL_WAYS = Object.keys(WAYS) as WayName[]
 
 /** Unlike `console.log`, this gets no heading from vitest for each line. */
 function print(line: string): void {
@@ -19,8 +19,12 @@ function print(line: string): void {
 const trace = process.env['TRACE'] ? print : undefined
 const actionsFile = process.env['ACTIONS']
 
-function printTable(title: string, verdicts: ReadonlyMap<HazardName, ReadonlyMap<WayName, Verdict>>): void {
-  const width = Math.max(...hazards.map(({ length }) => length))
+function printTable(
+  title: string,
+  ways: readonly WayName[],
+  verdicts: ReadonlyMap<HazardName, ReadonlyMap<WayName, Verdict>>,
+): void {
+  const width = Math.max(...ALL_HAZARDS.map(({ length }) => length))
   const row = (name: string, cells: readonly string[]): string =>
     [name.padEnd(width), ...cells.map((cell) => cell.padEnd(8))].join(' ').trimEnd()
   const shown = (verdict: Verdict | undefined): string =>
@@ -36,7 +40,11 @@ function printTable(title: string, verdicts: ReadonlyMap<HazardName, ReadonlyMap
   print(['', row(title, ways), ...rows, '', counts.join(', ')].join('\n'))
 }
 
-export function declareTable(width: string, adapt: (hazard: Hazard) => Hazard): void {
+export function declareTable(
+  width: string,
+  adapt: (hazard: Hazard) => Hazard,
+  { ways = ALL_WAYS, hazards = ALL_HAZARDS }: { ways?: readonly WayName[]; hazards?: readonly HazardName[] } = {},
+): void {
   const verdicts = new Map<HazardName, Map<WayName, Verdict>>()
   for (const hazard of hazards)
     for (const way of ways) {
@@ -51,5 +59,5 @@ export function declareTable(width: string, adapt: (hazard: Hazard) => Hazard): 
         expect(verdict, why).toBe('safe')
       })
     }
-  afterAll(() => printTable(width, verdicts))
+  afterAll(() => printTable(width, ways, verdicts))
 }

@@ -2222,6 +2222,37 @@ spec:
                         required:
                           - name
                           - message
+                    failures:
+                      description: In `kobe node maintain`, the workers whose failure `--max-failed` applies to.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      maxItems: 250
+                      type: array
+                      items:
+                        description: One node.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the node.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          message:
+                            description: What has failed.
+                            maxLength: 512
+                            type: string
+                          verdict:
+                            type: string
+                            enum:
+                              - SetAside
+                              - Blocked
+                              - OverLimit
+                            description: Whether the run goes on without the node.
+                        required:
+                          - name
+                          - message
+                          - verdict
                     afterNode:
                       description: Nodes of the current or last batch whose `AfterNode` hooks have yet to run.
                       x-kubernetes-list-type: map

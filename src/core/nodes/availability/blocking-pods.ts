@@ -51,9 +51,10 @@ const ordinalOf = ({ metadata }: TrimmedPod): number => Number(metadata.name.spl
 export function irreplaceableMembers(facts: RunFacts, workload: Workload): TrimmedPod[] {
   if (workload.kind !== 'StatefulSet' || workload.object.spec.podManagementPolicy === 'Parallel') return []
   if (isBeingMoved(facts, workload)) return []
-  const { ready, unreadyOnNodes, mayBlock } = workloadHealth(facts, workload)
+  const { ready, unreadyOnNodes, mayBlock, writtenOff } = workloadHealth(facts, workload)
+  const lacking = [...unreadyOnNodes, ...writtenOff]
   return (mayBlock ? ready : []).filter((pod) =>
-    unreadyOnNodes.some((other) => ordinalOf(other) < ordinalOf(pod) && nodeNameOf(other) !== nodeNameOf(pod)),
+    lacking.some((other) => ordinalOf(other) < ordinalOf(pod) && nodeNameOf(other) !== nodeNameOf(pod)),
   )
 }
 

@@ -18,6 +18,7 @@ import { daemonRunsOn } from '../../placement/daemons.ts'
 import { nodeOf, restartedNode } from '../../placement/future-nodes.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { isRolledBack } from '../limits/repair.ts'
+import { writtenOffNodes } from '../limits/set-aside.ts'
 import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
@@ -164,7 +165,7 @@ export interface LostDaemon {
 
 /** Returns the DaemonSets that have to be Ready on the node, because they were before and nothing excuses them. */
 export const expectedDaemons = (facts: RunFacts, record: DaemonNode): DaemonSet[] =>
-  facts.byName.get(record.name)?.node?.ready
+  facts.byName.get(record.name)?.node?.ready && !writtenOffNodes(facts).has(record.name)
     ? awaitedDaemonSets(facts).filter(
         (set) => facts.lock.daemons?.sets.includes(set.metadata.uid) && !isExcused(facts, set, record),
       )

@@ -4,9 +4,11 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { memoize, memoizePair } from '../../../base/memoize.ts'
 import { podName } from '../../drain/pod.ts'
+import { restartedNode } from '../../placement/future-nodes.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { podsGivenUp } from '../limits/local-data.ts'
+import { writtenOffNodes } from '../limits/set-aside.ts'
 import type { NodeFacts } from '../model.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { displacedPods } from './evicted-pods.ts'
@@ -29,6 +31,8 @@ type Excuse =
   | 'VolumeDiscarded'
   /** The pod replaces an evicted one, and fits only on a node that somebody else has cordoned. */
   | 'ForeignCordon'
+  /** The pod has no node, and fits only on one that is set aside. */
+  | 'SetAside'
   /**
    * The pod replaces an evicted one, and fits only once the batch's Nodes are deleted, because they still count as
    * domains of its topology spread constraint.
@@ -73,9 +77,22 @@ const discardedPods = memoize(podsGivenUp)
 
 function excuseOf(facts: RunFacts, pod: TrimmedPod, state: PodState): Excuse | undefined {
   if (discardedPods(facts.observed).has(podName(pod))) return 'VolumeDiscarded'
+  if (state.kind === 'Unschedulable' && needsWrittenOffNode(facts)(pod)) return 'SetAside'
   const elsewhere = state.isDisplaced ? placementExcuses(facts).find(({ fits }) => fits(pod)) : undefined
   return elsewhere?.excuse ?? (isChurn(facts, pod, state) ? 'Churn' : undefined)
 }
+
+const needsWrittenOffNode = memoize((facts: RunFacts): ((pod: TrimmedPod) => boolean) => {
+  const { scheduling } = facts.observed
+  const names = writtenOffNodes(facts)
+  // In a retirement, a pod that fits only on a chosen node has no place at all.
+  if (scheduling === undefined || names.size === 0 || facts.profile.leavesNoPod) return () => false
+  const nodes = scheduling.nodes.map((node) => (names.has(node.metadata.name) ? restartedNode(node) : node))
+  const repaired = { ...scheduling, nodes }
+  const withoutBatch = { uncordoned: new Set(facts.entries.keys()) }
+  return (pod) =>
+    judgePod(scheduling, pod, withoutBatch).verdict === 'DoesNotFit' && judgePod(repaired, pod).verdict === 'Fits'
+})
 
 /**
  * Returns tests for whether a pod that fits on no node now would fit if other people's cordons were lifted, or the

@@ -55,17 +55,19 @@ export function sicknessOf(facts: RunFacts, health: WorkloadHealth): Sickness | 
   if (last === undefined || workload.wanted < 2 || !mayBlock || isFlapping(last, facts.now)) return undefined
   const [sick] = unreadyOnReadyNodes(facts, health)
   const hasFailed = hasSickPod(facts, health)
-  if (sick === undefined && !(hasFailed && isRecreating(facts, health))) return undefined
+  if (sick === undefined && health.writtenOff.length === 0 && !(hasFailed && isRecreating(facts, health)))
+    return undefined
   if (arePinnedTogether(facts, last, unready)) return undefined
   const optOut = `annotate the workload with ${Annotation.waitForReady}=false to accept its outage`
   const override = '--allow-pending-pods also lets it go, but turns off the check that changed nodes run pods'
   return {
-    mayPass: !hasFailed,
-    why: `is the last Ready pod of ${workload.name}, and ${describeSick(facts, sick)}: repair that, or ${optOut} (${override})`,
+    mayPass: !hasFailed && health.writtenOff.length === 0,
+    why: `is the last Ready pod of ${workload.name}, and ${describeSick(facts, health, sick)}: repair that, or ${optOut} (${override})`,
   }
 }
 
-function describeSick(facts: RunFacts, pod: TrimmedPod | undefined): string {
+function describeSick(facts: RunFacts, { writtenOff }: WorkloadHealth, pod: TrimmedPod | undefined): string {
+  if (writtenOff.length > 0) return 'another pod needs a node that is set aside'
   if (pod === undefined) return 'another pod is being recreated'
   const state = podState(facts, pod)
   return `${podName(pod)} ${state.kind === 'Failing' ? `fails with ${state.message}` : 'is not Ready'}`

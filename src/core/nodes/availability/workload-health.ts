@@ -14,12 +14,13 @@ import { someOf } from '../../../base/some-of.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
 import { judgePod } from '../../placement/pending-pods.ts'
+import { downSince, writtenOffNodes } from '../limits/set-aside.ts'
 import { awaitsAutoscaler, mayGetNewNode } from '../state/make-room.ts'
 import type { Problem } from '../state/problem.ts'
 import { drainStart, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { letsPodsWait } from '../state/surge.ts'
 import { replicasOf } from './groups.ts'
-import { isStarting, isStoppingInTime } from './pod-health.ts'
+import { createdAt, isStarting, isStoppingInTime } from './pod-health.ts'
 import { podState } from './pod-state.ts'
 import { creationRefusal } from './refusals/refusals.ts'
 import {
@@ -48,6 +49,8 @@ interface PodsByState {
   readonly terminating: readonly TrimmedPod[]
   /** How many pods the workload wants but has not created. */
   readonly uncreated: number
+  /** The pods that cannot become Ready or be replaced, because they need a node that is set aside. */
+  readonly writtenOff: readonly TrimmedPod[]
 }
 
 export interface WorkloadHealth extends PodsByState {
@@ -118,7 +121,34 @@ function podsByState(facts: RunFacts, workload: Workload): PodsByState {
     ['Starting', 'NotReady', 'Failing'].includes(podState(facts, pod).kind),
   )
   const uncreated = Math.max(0, wanted - ready.length - unready.length)
-  return { workload, ready, available, unready, unreadyOnNodes, uncreated, terminating: pods.filter(isDeleting) }
+  const terminating = pods.filter(isDeleting)
+  const writtenOff = writtenOffPods(facts, workload, unready, uncreated)
+  return { workload, ready, available, unready, unreadyOnNodes, uncreated, writtenOff, terminating }
+}
+
+/** A terminating pod counts too unless it has been replaced, because a dead kubelet never confirms its end. */
+function writtenOffPods(
+  facts: RunFacts,
+  workload: Workload,
+  unready: readonly TrimmedPod[],
+  uncreated: number,
+): TrimmedPod[] {
+  const nodes = writtenOffNodes(facts)
+  if (nodes.size === 0) return []
+  // A successor that has come to such a node despite its taints is the operation's own doing, and is waited for.
+  const isThere = (pod: TrimmedPod): boolean => {
+    const member = nodes.has(nodeNameOf(pod)) ? facts.byName.get(nodeNameOf(pod)) : undefined
+    return (
+      member !== undefined &&
+      createdAt(pod) < Math.max(momentOf(facts.lock.startedAt, 0), momentOf(downSince(member), 0))
+    )
+  }
+  const stuck =
+    workload.kind === 'Deployment'
+      ? []
+      : workload.pods.filter((pod) => isDeleting(pod) && isThere(pod) && isNodeDown(facts, nodeNameOf(pod)))
+  const waiting = unready.filter((pod) => isThere(pod) || podState(facts, pod).excuse === 'SetAside')
+  return [...waiting, ...stuck.slice(0, uncreated)]
 }
 
 /** Counts the pods that will be created as soon as their predecessors have stopped. */
@@ -127,13 +157,13 @@ const countReplacing = ({ uncreated, terminating }: PodsByState, now: number): n
 
 /** Returns how many Ready pods the workload lacks, compared with `before` or with what it wants now, whichever is fewer. */
 export function shortfall(
-  { workload, available, unready, uncreated }: PodsByState,
+  { workload, available, unready, uncreated, writtenOff }: PodsByState,
   before: number,
   isExcused: (pod: TrimmedPod) => boolean = () => false,
 ): number {
-  const lacking = Math.min(before, workload.wanted) - available
+  const lacking = Math.min(before, workload.wanted - writtenOff.length) - available
   if (workload.optsOut || lacking <= 0) return 0
-  const excused = unready.filter(isExcused).length
+  const excused = unready.filter((pod) => isExcused(pod) && !writtenOff.includes(pod)).length
   // A StatefulSet creates no further pod while an earlier one is not Ready, so the pods queued behind an excused pod are excused too.
   const queued = workload.kind === 'StatefulSet' && excused > 0 ? uncreated : 0
   return Math.max(0, lacking - excused - queued)

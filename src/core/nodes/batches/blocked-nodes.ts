@@ -256,7 +256,8 @@ export const blockageOf = memoize((facts: RunFacts): ((member: ClusterNode) => n
   const byState = (member: ClusterNode): number => {
     const { name } = member
     if (isRetried(member) || (cluster.status?.damage && isDamaged(facts, member))) return Turn.Damaged
-    return byFailure(member, refused?.has(name) ? Turn.Undrainable : byPods(name))
+    const turn = refused?.has(name) ? Turn.Undrainable : byPods(name)
+    return member.machine?.command?.isSetAside ? turnAfterFailure(turn) : byFailure(member, turn)
   }
   return (member) => {
     const turn = isResumed(member)

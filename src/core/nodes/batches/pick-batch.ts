@@ -21,6 +21,7 @@ import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
 import { notRestarted } from '../limits/not-restarted.ts'
 import { isDead } from '../limits/repair.ts'
+import { usableWorkers } from '../limits/set-aside.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { isResumed, isRetried } from '../state/command.ts'
@@ -263,8 +264,8 @@ function fewestZones(facts: RunFacts, candidates: readonly ClusterNode[]): reado
  * does not ensure that, because it counts cordoned workers as available.
  */
 function sparingOneWorker(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
-  if (facts.schedulableWorkers === facts.counts.worker) return candidates
-  let left = Math.max(1, facts.schedulableWorkers - 1) - placeHolders(facts).size
+  if (usableWorkers(facts) === facts.counts.worker) return candidates
+  let left = Math.max(1, usableWorkers(facts) - 1) - placeHolders(facts).size
   return candidates.filter((member) => !isSchedulableWorker(member) || !isServing(member) || left-- > 0)
 }
 

@@ -6,7 +6,7 @@ import type { ClusterNode } from '../model.ts'
 import { hasRestarted, neverWentDown } from '../state/node-progress.ts'
 import { hasNode, isServing, type RunFacts } from '../state/run-facts.ts'
 import { isJoining } from './joining.ts'
-import { isSetAside } from './unreachable.ts'
+import { isSetAside } from './set-aside.ts'
 
 /** Resolves a number or a percentage of the group. It rounds down, but returns at least 1. */
 export const resolveAmount = (amount: number | string, of: number): number =>

@@ -21,7 +21,8 @@ import {
 import { dataAtRisk } from './local-data.ts'
 import { cannotLose, holdsEtcd } from './quorum.ts'
 import { isDead } from './repair.ts'
-import { whySetAside } from './unreachable.ts'
+import { usableWorkers, whyNoCommand, writtenOffNodes } from './set-aside.ts'
+import { whyGivenUp } from './unreachable.ts'
 import { isWork } from './work.ts'
 
 export interface LeftOut {
@@ -36,18 +37,17 @@ export interface LeftOut {
  */
 export const isWorthNaming = ({ reason }: LeftOut): boolean => reason !== NodeReason.WindowClosed
 
-const reasonOfProvider = ({ machine }: ClusterNode): NodeReason =>
-  machine?.command?.isPostponed ? NodeReason.WindowClosed : NodeReason.Unsupported
-
 /** Returns why the operation skips a node that needs a change, or undefined if it does not. */
 export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'> | undefined {
   const { operation } = facts.observed
-  const unreachable = whySetAside(facts, member)
+  const refused = whyNoCommand(facts, member)
+  if (refused !== undefined) return refused
+  const unreachable = whyGivenUp(facts, member)
   if (unreachable !== undefined) return { reason: NodeReason.NodeNotEmpty, message: unreachable }
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
-  const unsupported = member.machine?.command?.leftOut ?? providerLimit(facts, member)
-  if (unsupported !== undefined) return { reason: reasonOfProvider(member), message: unsupported }
+  const unsupported = providerLimit(facts, member)
+  if (unsupported !== undefined) return { reason: NodeReason.Unsupported, message: unsupported }
   if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker) return lastWorker(facts)
   if (facts.skipped.has(member.name)) return { reason: NodeReason.DrainSkipped, message: skipMessage(facts, member) }
   return protection(facts, member)
@@ -84,8 +84,10 @@ function providerLimit(facts: RunFacts, member: ClusterNode): string | undefined
 }
 
 function leavesNoWorker(facts: RunFacts, member: ClusterNode): boolean {
-  const { observed, counts, schedulableWorkers } = facts
-  const isLast = counts.worker === 1 || (schedulableWorkers === 1 && isSchedulableWorker(member))
+  const { observed, counts } = facts
+  const isLast =
+    counts.worker === 1 ||
+    (usableWorkers(facts) === 1 && isSchedulableWorker(member) && !writtenOffNodes(facts).has(member.name))
   if (member.type !== 'worker' || !isLast || isDead(facts, member)) return false
   return facts.profile.launchesMachines
     ? isServing(member) && surgeRoom(observed, member.group) === 0

@@ -49,10 +49,8 @@ export function whyNotEmptied(facts: RunFacts, member: ClusterNode): string | un
  * Returns why the run goes on without a node that it cannot empty, if so. A NotReady node whose kubelet still reports
  * gets its turn first, because that kubelet can stop its pods.
  */
-export const whySetAside = (facts: RunFacts, member: ClusterNode): string | undefined =>
+export const whyGivenUp = (facts: RunFacts, member: ClusterNode): string | undefined =>
   isUnreachable(member) || facts.skipped.has(member.name) ? whyNotEmptied(facts, member) : undefined
-
-export const isSetAside = (facts: RunFacts, member: ClusterNode): boolean => whySetAside(facts, member) !== undefined
 
 /**
  * Returns a warning for a node that goes down although its kubelet has not confirmed that its evicted pods have stopped.

@@ -7,6 +7,7 @@ import { Label } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { workOf } from '../batches/pick-batch.ts'
+import { writtenOffNodes } from '../limits/set-aside.ts'
 import type { ClusterNode, NodeFacts, RotationLabel } from '../model.ts'
 import { type NodeAction, type NodeWrite, nodeFence, releaseNode } from '../state/action.ts'
 import { carryOver } from '../state/inheritance.ts'
@@ -50,7 +51,8 @@ export function taintWaitingNodes(facts: RunFacts, members: readonly ClusterNode
   if (facts.profile.drainsPlainly || !facts.observed.scheduling?.pods.some(needsNewPlace)) return []
   const waiting = new Set(members)
   return forNodes(facts, (node, member) => {
-    if (!waiting.has(member)) return untaintNode(node)
+    // A pod that tolerates every cordon would otherwise prefer a dead node that is set aside.
+    if (!waiting.has(member) && !writtenOffNodes(facts).has(member.name)) return untaintNode(node)
     return member.type === 'worker' && !hasRotationTaint(node) ? taintNode(node, true) : undefined
   })
 }

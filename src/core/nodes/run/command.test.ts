@@ -17,7 +17,7 @@ test.each<[CommandFacts, number, string]>([
   [{ stage: 'Running', span: { from: at(10) } }, 100, 'Changing'],
   [{ stage: 'Waiting', span: { from: at(10), to: at(100) } }, 119, 'Verifying'],
   [{ stage: 'Waiting', span: { from: at(10), to: at(100) } }, 120, 'Failed'],
-  [{ stage: 'Due', leftOut: 'Kobe is running on it' }, 0, 'Skipped'],
+  [{ stage: 'Due', leftOut: { reason: 'NeededByRun', message: 'Kobe is running on it' } }, 0, 'Skipped'],
 ])('with %j, a node of a batch that is %d minutes old is %s', (command, minutes, step) => {
   const batch = { startedAt: formatTimestamp(T0), group: 'workers', nodes: [{ name: 'w1', bootId: 'boot-1' }] }
   const held = heldNodes([member('w1', command), member('w2', { stage: 'Due' })], {

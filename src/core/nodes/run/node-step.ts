@@ -62,7 +62,7 @@ export const RESTART: Course = {
   fate: 'Returns',
   before: [
     // A node of the batch can be left out after the batch has started, for example if the user resumes the run on that very node.
-    (_facts, { machine }) => (machine?.command?.leftOut === undefined ? undefined : skipStep(machine.command.leftOut)),
+    (_facts, { machine }) => machine?.command?.leftOut && skipStep(machine.command.leftOut.message),
     (facts, member) => awaitMachine(facts, member, 'Claimed'),
     cordon,
     drainStep,

@@ -3,7 +3,7 @@
  *
  * 1. It derives each node's next step from the operation's course (`course.ts`).
  * 2. It applies the first interruption (`interruptions.ts`), the node's deadline, and a pause.
- * 3. It stores what has changed, in a write of its own (`store-batch.ts`).
+ * 3. It stores what has changed, in a write of its own (`max-failed.ts`, `store-batch.ts`).
  * 4. If a place of a window is free, it lets the next nodes begin (`slide-window.ts`).
  * 5. Otherwise it returns the actions that `maxUnavailable` allows.
  *
@@ -31,6 +31,7 @@ import { nodeOf, noteOf, returnedPodsNote, summary, unconfirmedPodsNote } from '
 import type { Course, Supply } from './course.ts'
 import { interrupted, interruptingPauses } from './interruptions.ts'
 import { recordLostCordons, withCordon } from './lost-cordons.ts'
+import { judgeFailure } from './max-failed.ts'
 import { withRefusal } from './refused-writes.ts'
 import { idlePlaces, reopenFinishedNodes, slideWindow } from './slide-window.ts'
 import { keepsFinishedNodes, type Pass, storeBatch } from './store-batch.ts'
@@ -45,8 +46,13 @@ export function planBatch(facts: RunFacts, batch: Batch, course: Course): Step {
     return next ?? held(withCause(withDeadline(facts, course, view, pause), pauses, view), pause, supply)
   })
   const pass: Pass = { facts, batch, course, supply, pause, views }
+  const judged = judgeFailure(facts, batch, views)
   return (
-    recordLostCordons(facts, views) ?? store(pass) ?? slide(pass) ?? act({ ...pass, views: withinBudget(facts, views) })
+    recordLostCordons(facts, views) ??
+    (judged && { ...shown({ ...pass, views: planned }), ...judged }) ??
+    store(pass) ??
+    slide(pass) ??
+    act({ ...pass, views: withinBudget(facts, views) })
   )
 }
 

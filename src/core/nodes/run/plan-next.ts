@@ -28,6 +28,7 @@ import { windowFor } from '../batches/window.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
 import { hasDisruptedService, tooManyDead } from '../limits/repair.ts'
 import { reasonToYield } from '../limits/rival-operation.ts'
+import { isSetAside } from '../limits/set-aside.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { awaitsNodeChecks, unguardNode } from '../neighbours/guards.ts'
@@ -113,7 +114,10 @@ function isHealthy(facts: RunFacts, member: ClusterNode): boolean {
 
 /** Returns true if a selected node's machine needs no more work, but the node is not healthy yet. */
 const isOnItsWay = (facts: RunFacts, member: ClusterNode): boolean =>
-  isSelected(facts.observed, member) && !isWork(facts, member) && !isHealthy(facts, member)
+  isSelected(facts.observed, member) &&
+  !isWork(facts, member) &&
+  !isHealthy(facts, member) &&
+  !isSetAside(facts, member)
 
 export function cancelled(facts: RunFacts): Step | undefined {
   if (!isCancelled(facts.observed)) return undefined
@@ -234,6 +238,8 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
     return nodes.length === 0 ? [] : { reason, message: `${message}; ${title}: ${named(nodes)}` }
   })
   if (kept !== undefined) return { ...fail(facts, kept), notes }
+  if (leftOut.some(({ reason }) => reason === NodeReason.SetAside))
+    return finalSoak(facts) ?? { ...fail(facts, { reason: NodeReason.SetAside, message }), notes }
   const upToDate = done === 0 ? [note(NodeReason.UpToDate, message)] : []
   return finalSoak(facts) ?? { ...succeed(facts, message), notes: [...notes, ...upToDate] }
 }

@@ -19,7 +19,7 @@ const LIFETIMES = {
   ...lasting('Proof', 'proven', 'soakingPod', 'soakUntil', 'soakCovers', 'trialSince', 'triedUntil', 'isUnchecked'),
   ...lasting('Proof', 'serviceSoak', 'serviceFailures', 'serviceProven'),
   ...lasting('Targets', 'changed', 'failingSince', 'failingDaemons', 'suspicion'),
-  ...lasting('Attempt', 'skipped', 'retriedSkipped', 'withdrawn'),
+  ...lasting('Attempt', 'skipped', 'retriedSkipped', 'withdrawn', 'failures'),
   ...lasting('Operation', 'name', 'uid', 'type', 'startedAt', 'from', 'entered', 'wanted', 'scale', 'batch'),
   ...lasting('Operation', 'resumes', 'lastBatchAt', 'batches', 'repairs', 'done', 'restarted', 'gone', 'afterNode'),
   ...lasting('Operation', 'watched', 'recoveriesAt', 'noNodeCame', 'openBudgets', 'neededLabels', 'preempted'),

@@ -4,18 +4,22 @@
  */
 
 import type { Node } from '../../../../api/builtin/node.ts'
+import { isControlNode } from '../../../../api/node-facts.ts'
 import { plural } from '../../../../base/plural.ts'
 import { describeEnding } from '../../../../core/maintain/checks.ts'
+import { roomForFailures } from '../../../../core/maintain/failures.ts'
 import { playbookLimit, reachesNode } from '../../../../core/maintain/playbook.ts'
 import type { CommandOutcome } from '../../../../core/maintain/record.ts'
 import type { CommandValues } from '../../../../core/maintain/targets.ts'
 import { valuesOf } from '../../../../core/maintain/targets.ts'
 import { mapConcurrently } from '../../../../kube/map-concurrently.ts'
+import type { Answers } from '../../../../operator/maintain/choose-nodes.ts'
 import type { RunStore } from '../../../../operator/maintain/run-store.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { lastLineReader, runWithOutput } from './node-command.ts'
 import { askTimeoutMs } from './request.ts'
 import { isText, refusal, type Session } from './session.ts'
+import { OR_SKIP, skipLine } from './way-out.ts'
 
 type AskingSession = Session & { readonly store: RunStore }
 
@@ -32,26 +36,21 @@ interface Answer {
   readonly lastLine: string
 }
 
-export interface SkippedNode {
-  readonly node: string
-  readonly why: string
-}
-
 /**
- * Runs `command` for each node, a few at a time, and returns the results. Once `refuses` is true for a result, no
- * further node is started, because each one could take the whole timeout.
+ * Runs `command` for each node, a few at a time, and returns the results. Once `refuses` is true for more results
+ * than `tolerated`, no further node is started, because each one could take the whole timeout.
  */
 async function askEach(
   { context, request, store }: AskingSession,
-  command: readonly string[],
+  { command, tolerated = 0 }: { command: readonly string[]; tolerated?: number },
   nodes: readonly Node[],
   refuses: (outcome: CommandOutcome, values: CommandValues, stdout: readonly string[]) => boolean,
 ): Promise<Answer[]> {
   const task = { command, timeoutMs: askTimeoutMs(store.record.options), signal: context.signal }
-  let isRefused = false
+  let refusals = 0
   const all = nodes.map((node) => valuesOf(node, request.verb === 'retire'))
   const answers = await mapConcurrently(all, AT_A_TIME, async (values): Promise<Answer[]> => {
-    if (isRefused || context.signal.aborted) return []
+    if (refusals > tolerated || context.signal.aborted) return []
     const stdout: string[] = []
     let length = 0
     const keep = (lines: readonly string[]): void => {
@@ -63,7 +62,7 @@ async function askEach(
     const stderr = lastLineReader()
     const outcome = await runWithOutput(context, { ...task, values }, [{ lines: keep }, stderr])
     const isRefusal = refuses(outcome, values, stdout)
-    isRefused ||= isRefusal
+    if (isRefusal) refusals += 1
     return [{ values, outcome, isRefusal, lastLine: stderr.line }]
   })
   context.signal.throwIfAborted()
@@ -82,28 +81,50 @@ export function warnOfShellSyntax({ output }: CommandContext, option: string, co
     output.note(`kobe: ${option} has no shell, so "${operator}" is only an argument; for a shell, write: sh -c '...'`)
 }
 
+/** Returns the command line that leaves out the nodes of these answers, unless one is a control node. */
+function lineWithout(
+  { request }: AskingSession,
+  nodes: readonly Node[],
+  answers: readonly Answer[],
+): string | undefined {
+  const names = answers.map(({ values }) => values.node)
+  const hasControlNode = nodes.some((node) => isControlNode(node) && names.includes(node.metadata.name))
+  return hasControlNode ? undefined : skipLine(request, names, false)
+}
+
 /**
- * Runs the `--only-if` command for each node, and returns the nodes that need no work (exit code 1).
- * @throws UserError if the command ends with anything but exit code 0 or 1.
+ * Runs the `--only-if` command for each node. Exit code 1 means that the node needs no work.
+ * @throws UserError if the command ends with anything but exit code 0 or 1, unless `--max-failed` allows that.
  */
 export async function askOnlyIf(
   session: AskingSession,
   onlyIf: readonly string[],
   nodes: readonly Node[],
-): Promise<SkippedNode[]> {
+): Promise<Answers> {
+  const { record } = session.store
   warnOfShellSyntax(session.context, '--only-if', onlyIf)
   if (isText(session.context)) session.context.output.hint(`running --only-if for ${plural(nodes.length, 'node')}`)
-  const answers = await askEach(session, onlyIf, nodes, (outcome) => outcome !== 0 && outcome !== 1)
+  const tolerated = roomForFailures(record, nodes)
+  const answers = await askEach(session, { command: onlyIf, tolerated }, nodes, (code) => code !== 0 && code !== 1)
   const refusals = answers.filter(({ isRefusal }) => isRefusal)
-  if (refusals.length > 0)
+  const line = lineWithout(session, nodes, refusals)
+  if (refusals.length > (line === undefined ? 0 : tolerated))
     throw refusal(
       'the run is refused, because --only-if gave no answer',
       refusals.map(describeAnswer).join('; '),
-      'make it exit with 0 for a node that needs work, and with 1 for one that does not; nothing was changed',
+      `make it exit with 0 for a node that needs work, and with 1 for one that does not; nothing was changed${line ? OR_SKIP : ''}`,
+      line,
     )
-  return answers
-    .filter(({ outcome }) => outcome === 1)
-    .map(({ values, lastLine }) => ({ node: values.node, why: lastLine }))
+  return {
+    unneeded: answers
+      .filter(({ outcome }) => outcome === 1)
+      .map(({ values, lastLine }) => ({ node: values.node, why: lastLine })),
+    // The command's output is left out, because this text is stored in the cluster.
+    unanswered: refusals.map(({ values, outcome }) => ({
+      node: values.node,
+      why: `--only-if gave no answer: ${describeEnding(outcome)}`,
+    })),
+  }
 }
 
 /**
@@ -118,15 +139,17 @@ export async function requirePlaysFor(session: AskingSession, nodes: readonly No
     session.context.output.hint(`checking that the playbook reaches ${plural(nodes.length, 'node')}`)
   const answers = await askEach(
     session,
-    command.toSpliced(1, 0, '--list-hosts'),
+    { command: command.toSpliced(1, 0, '--list-hosts') },
     nodes,
     (outcome, values, stdout) => outcome !== 0 || !reachesNode(limit, values, stdout),
   )
   const missed = answers.filter(({ isRefusal }) => isRefusal)
+  const line = lineWithout(session, nodes, missed)
   if (missed.length > 0)
     throw refusal(
       'the run is refused, because `ansible-playbook --list-hosts` does not show that a play reaches every node',
       missed.map(describeAnswer).join('; '),
-      'check the inventory (-i) and the `hosts` of the plays, or add --skip-host-check if the playbook adds its hosts as it runs; nothing was changed',
+      `check the inventory (-i) and the \`hosts\` of the plays, or add --skip-host-check if the playbook adds its hosts as it runs; nothing was changed${line ? OR_SKIP : ''}`,
+      line,
     )
 }

@@ -1,7 +1,7 @@
 /** Cleans up after a run of `kobe node maintain` or `retire`, reports what is left to do, and chooses the exit code. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
-import { byCause, remedyFor, withoutCodes } from '../../../../api/causes.ts'
+import { remedyFor, withoutCodes } from '../../../../api/causes.ts'
 import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED } from '../../../../api/v1alpha1/operation-result.ts'
@@ -17,8 +17,7 @@ import {
 } from '../../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun, type NodeChanges, nodeChanges } from '../../../../core/maintain/node-changes.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
-import { isFinished, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
-import { RUNS_KOBE } from '../../../../core/maintain/targets.ts'
+import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
 import { leaderClient } from '../../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { listNodes, releaseNodes } from '../../../../operator/maintain/node-marks.ts'
@@ -26,36 +25,12 @@ import { interruptCode } from '../../../interrupt.ts'
 import { causeText } from '../../../terminal/live/watch-operation.ts'
 import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
 import type { Run } from './follow-run.ts'
+import { nodesInTheWay, requireNoneLeftOut, setAsideNodes } from './left-out.ts'
 import { writeReport } from './report-file.ts'
 import { howToReplaceSuspects, type RetirementResult, retirementResult } from './retirement.ts'
 import { printRunResult, type RunResult } from './run-result.ts'
-import type { Session } from './session.ts'
-import { cordonedNodes, isText, unreleasedError, withRetries } from './session.ts'
-import { type WayOut, wayOut } from './way-out.ts'
-
-const MAX_NAMED = 20
-
-/**
- * Throws if nodes were left out. A schedule may run in the cluster, and then on another node each time, so its own node
- * is only named.
- */
-export function requireNoneLeftOut(
-  { context, request }: Session,
-  nodes: readonly { readonly name: string; readonly message: string }[],
-): void {
-  const names = nodes.map(({ name }) => name)
-  if (names.length === 0) return
-  if (request.isScheduled && nodes.every(({ message }) => message === RUNS_KOBE)) {
-    if (isText(context)) context.output.line(`Only ${someOf(names)} is left, because Kobe is running on it.`)
-    return
-  }
-  throw new UserError(`${plural(names.length, 'node was', 'nodes were')} left out: ${someOf(names, MAX_NAMED)}`, {
-    why: byCause(nodes.slice(0, MAX_NAMED)).join('; '),
-    fix: 'remove the cause, and start a new run that names them with --node',
-    code: 'UnfinishedRun',
-    exitCode: EXIT.operationFailed,
-  })
-}
+import { cordonedNodes, unreleasedError, withRetries } from './session.ts'
+import { OR_SKIP, skipLine, type WayOut, wayOut } from './way-out.ts'
 
 function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, notBack }: CleanedUp): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
@@ -63,8 +38,7 @@ function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, 
     const flags = `--retry ${name} or --assume-done ${name}`
     if (command.vanished) return `that goes on without ${name}`
     if (mayStillRun(command)) return `${name} also needs ${flags}`
-    if (notBack.includes(name))
-      return `that waits for ${name} again, unless you switch its machine off, delete its Node and add --assume-done ${name}`
+    if (notBack.includes(name)) return `that waits for ${name} again, unless you add --skip ${name}`
     return hasSucceeded(command)
       ? `that waits for ${name} again, unless you add ${flags}`
       : `that runs it again for ${name}, unless you add --assume-done ${name}`
@@ -107,6 +81,7 @@ interface CleanedUp {
   readonly result: RunResult
   /** The nodes that are NotReady after their command has succeeded. A resume waits for them, whatever its options. */
   readonly notBack: readonly string[]
+  readonly nodes: readonly Node[]
 }
 
 async function cleanUp(run: Run, ended: OperationView | undefined): Promise<CleanedUp> {
@@ -120,7 +95,9 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
   const cordoned = cordonedNodes(nodes, record)
   const isUntouched =
     run.request.mode === 'start' && record.lastBatch === undefined && ended?.reason !== NodeReason.NodeNotEmpty
-  const isUnfinished = nodes.some((node) => staysCordoned(node, record) || isSuspectOfRun(node))
+  const isUnfinished = nodes.some(
+    (node) => !isSkipped(record, node.metadata.name) && (staysCordoned(node, record) || isSuspectOfRun(node)),
+  )
   const isFinal = !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
   const unreleased = await releaseNodes(client, nodes, { record, isFinal, now: Date.now() })
   const resumable = !isFinal || unreleased.length > 0
@@ -129,7 +106,10 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
   const suspects = ended?.result?.suspects ?? nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
   const { done = [], notDone = [] } = Object.groupBy(
     (record.nodes ?? []).filter((name) => !changes.vanished.includes(name)),
-    (name) => (isFinished(record.commands.get(name)) && !suspects.includes(name) ? 'done' : 'notDone'),
+    (name) =>
+      isFinished(record.commands.get(name)) && !suspects.includes(name) && !isSkipped(record, name)
+        ? 'done'
+        : 'notDone',
   )
   const down = new Set(nodes.filter((node) => !hasReadyCondition(node)).map(({ metadata }) => metadata.name))
   const awaited = record.options.retirement ? [] : unfinishedCommands(record).filter(([, one]) => hasSucceeded(one))
@@ -140,12 +120,14 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
       notDone,
       suspects,
       skipped: run.skipped,
+      setAside: setAsideNodes(record, ended),
       cordoned,
       unreleased,
       resumable,
       ...changes,
     },
     notBack: awaited.map(([name]) => name).filter((name) => down.has(name)),
+    nodes,
   }
 }
 
@@ -197,7 +179,7 @@ function repairOf(
   reason: string | undefined,
 ): WayOut | undefined {
   if (!result.resumable || record.options.retirement) return undefined
-  const patched = result.suspects.filter((name) => isFinished(record.commands.get(name)))
+  const patched = result.suspects.filter((name) => isFinished(record.commands.get(name)) && !isSkipped(record, name))
   const isLateFailure =
     reason === NodeReason.HealthCheckFailing && result.done.length > 0 && unfinishedCommands(record).length === 0
   return patched.length > 0 || isLateFailure ? wayOut(request, record, patched) : undefined
@@ -215,35 +197,47 @@ function remedyOfRun(run: Run, cleaned: CleanedUp, ended: OperationView | undefi
   return [repair, next].filter(Boolean).join('; then ')
 }
 
+function requireAllDone(run: Run, { result, nodes }: CleanedUp, ended: OperationView): void {
+  const { record } = run.store
+  const causeOf = (name: string) => ended.result?.leftOut?.find((one) => one.name === name)
+  const open = result.notDone.filter((name) => record.options.retirement || !isSkipped(record, name))
+  requireNoneLeftOut(
+    run,
+    open.map((name) => causeOf(name) ?? { name, message: 'it is not done' }),
+    nodes,
+  )
+}
+
+function failure(run: Run, cleaned: CleanedUp, ended: OperationView, why: string | undefined): UserError {
+  const { result, nodes } = cleaned
+  const fix = remedyOfRun(run, cleaned, ended)
+  const repair = repairOf(run, result, ended.reason)?.commandLine
+  const inTheWay = repair === undefined ? nodesInTheWay(run.store.record, ended, nodes) : []
+  const skip = skipLine(run.request, inTheWay, result.resumable)
+  return new UserError(ended.reason === NodeReason.SetAside ? 'the run has set nodes aside' : 'the run has failed', {
+    why,
+    fix: skip ? fix + OR_SKIP : fix,
+    run: repair ?? skip,
+    code: result.resumable ? 'UnfinishedRun' : undefined,
+    exitCode: EXIT.operationFailed,
+  })
+}
+
 function judge(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): ExitCode {
   const { context, ending, checks } = run
-  const { result } = cleaned
-  const { phase = 'Cancelled', reason } = ended ?? {}
+  const { resumable } = cleaned.result
   const cause = causeText(context, ended)
   const why = cause && [cause, ...checks.lastLinesFor(cause)].join('. ')
-  if (phase === 'Succeeded' && !result.resumable) {
-    const causeOf = (node: string) => ended?.result?.leftOut?.find(({ name }) => name === node)?.message
-    requireNoneLeftOut(
-      run,
-      result.notDone.map((name) => ({ name, message: causeOf(name) ?? 'it is not done' })),
-    )
+  if (ended?.phase === 'Succeeded' && !resumable) {
+    requireAllDone(run, cleaned, ended)
     return EXIT.ok
   }
-  const fix = remedyOfRun(run, cleaned, ended)
-  const code = result.resumable ? 'UnfinishedRun' : undefined
-  if (phase !== 'Cancelled')
-    throw new UserError('the run has failed', {
-      why,
-      fix,
-      run: repairOf(run, result, reason)?.commandLine,
-      code,
-      exitCode: EXIT.operationFailed,
-    })
+  if (ended !== undefined && ended.phase !== 'Cancelled') throw failure(run, cleaned, ended, why)
   const last = run.runner.operation?.status?.message
   throw new UserError('the run was interrupted', {
     why: why ?? (last && `its last state was: ${withoutCodes(last)}`),
-    fix,
-    code,
+    fix: remedyOfRun(run, cleaned, ended),
+    code: resumable ? 'UnfinishedRun' : undefined,
     exitCode: interruptCode(ending.signal.aborted ? ending.signal : context.signal),
   })
 }

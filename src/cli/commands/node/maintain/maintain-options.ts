@@ -140,6 +140,12 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     description: 'with --resume: run the command again for every node that has had it, before the remaining nodes',
   },
   repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
+  repeated('--skip <node>', 'leave this worker out, whatever its state; also with --resume'),
+  {
+    flags: '--max-failed <nodes>',
+    description:
+      'go on without this many workers that fail or are down; a failure before the change is proven still stops the run (default: 0)',
+  },
   { flags: '--abort', description: 'give up the unfinished run, and remove its annotations, taints and records' },
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
   ...budgetOptions('1'),

@@ -25,6 +25,7 @@ import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.t
 import { systemClock as clock } from '../../../../kube/clock.ts'
 import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { deniedRights } from '../../../../operator/doctor/examination.ts'
+import { type Choice, chooseNodes, plannedNodes } from '../../../../operator/maintain/choose-nodes.ts'
 import { listNodes, reopenNodes } from '../../../../operator/maintain/node-marks.ts'
 import { OperationRunner } from '../../../../operator/maintain/operation-runner.ts'
 import { RunLock } from '../../../../operator/maintain/run-lock.ts'
@@ -36,13 +37,15 @@ import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
 import { type ClusterChoice, clusterChoice } from '../kubeconfig-options.ts'
 import { abortRun } from './abort.ts'
 import { askOnlyIf, requirePlaysFor, warnOfShellSyntax } from './ask-nodes.ts'
-import { completePlan, plannedNodes, withLateReboots, withResumeOutlook } from './complete-plan.ts'
-import { endRun, requireNoneLeftOut } from './end-run.ts'
+import { completePlan, withLateReboots, withResumeOutlook } from './complete-plan.ts'
+import { endRun } from './end-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
+import { requireNoneLeftOut, requireWorkersToSkip } from './left-out.ts'
 import { requireProgram, runNodeCommand } from './node-command.ts'
 import {
   asScheduledResume,
+  newIdentity,
   newRecord,
   otherProgramWarning,
   recordToResume,
@@ -53,7 +56,7 @@ import { askRequester, requireReportFile } from './report-file.ts'
 import { type MaintainRequest, parseRequest, parseRetirement } from './request.ts'
 import { RunChecks } from './run-checks.ts'
 import { isText, refusal, requireConsent, type Session, takeLock } from './session.ts'
-import { type Choice, questionOf, showPlan, warnWithoutPlaceholder } from './show-plan.ts'
+import { questionOf, showPlan, warnWithoutPlaceholder } from './show-plan.ts'
 import { readSurroundings } from './surroundings.ts'
 import { withChangedRetried } from './way-out.ts'
 
@@ -110,9 +113,7 @@ async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | 
   if (!mayResume || stored === undefined) return [request, stored]
   const resumed = asScheduledResume(request, stored)
   const { context } = session
-  const aboutOnlyIf = request.onlyIf ? ' It keeps its nodes, so --only-if is not asked again.' : ''
-  if (isText(context))
-    context.output.line(`Continuing the run that began at ${stored.record?.startedAt}.${aboutOnlyIf}`)
+  if (isText(context)) context.output.line(`Continuing the run that began at ${stored.record?.startedAt}.`)
   const warning = otherProgramWarning(request, stored)
   if (warning !== undefined) context.output.note(`kobe: warning: ${warning}`)
   return resumed
@@ -150,6 +151,7 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
   const session = { ...asked, request: withChangedRetried(asked.request, stored?.record) }
   const { context, request, cluster, lock } = session
   const nodes = await listNodes(cluster.client)
+  requireWorkersToSkip(session, stored, nodes)
   const record = request.mode === 'start' ? newRecord(request, stored, nodes) : recordToResume(request, stored, nodes)
   await requirePlaceholders(session, roomOf(record.options))
   const store = new RunStore(cluster.client, lock, record, stored)
@@ -181,12 +183,13 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
     return runner.relist()
   }
   try {
-    const { plan: planned, skipped } = await makePlan({ ...session, runner, store }, nodes)
-    const plan = record.options.reboots ? planned : withLateReboots(planned, stored, nodes)
+    const chosen = await makePlan({ ...session, runner, store }, nodes)
+    const { skipped } = chosen
+    const plan = withLateReboots(chosen.plan, record.options.reboots ? undefined : stored, nodes)
     request.requireRunnable?.(plan)
-    await showPlan(session, runner, { plan: await planToShow(request, plan, checks), skipped }, record)
+    await showPlan(session, runner, { plan: await planToShow(request, plan, checks), skipped }, store.record)
     warnWithoutPlaceholder(session)
-    if (needsHealthyService(request, plan)) await checks.requireHealthyService()
+    if (needsHealthyService(request, chosen)) await checks.requireHealthyService()
     if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused
     const requester = await askRequester(session)
     if (!(await claim({ ...session, store, checks }, plan, nodes))) return EXIT.ok
@@ -202,35 +205,36 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
  * Returns true if the `--healthy-if` checks must pass before the run begins. A resume skips that, because it may have
  * to repair the very node that makes a check fail.
  */
-const needsHealthyService = ({ mode }: Session['request'], { refused, totalNodes }: RolloutPlan): boolean =>
-  mode === 'start' && refused === undefined && totalNodes > 0
+const needsHealthyService = ({ mode }: MaintainRequest, { plan, isRenewed }: Choice): boolean =>
+  (mode === 'start' || isRenewed === true) && plan.refused === undefined && plan.totalNodes > 0
 
 async function planToShow(request: MaintainRequest, plan: RolloutPlan, checks: RunChecks): Promise<RolloutPlan> {
   const previewsResume = request.isDryRun && request.mode === 'resume' && plan.refused === undefined
   return previewsResume ? withResumeOutlook(plan, await checks.failuresNow()) : plan
 }
 
-const chosenNodes = (plan: RolloutPlan): string[] => [...plannedNodes(plan), ...plan.leftOut.map(({ node }) => node)]
-
-/**
- * Returns the plan of the run, and the nodes that `--only-if` skips. A first plan determines which nodes to ask; if any
- * are skipped, the plan is made again without them.
- */
+/** Chooses the nodes, and returns the plan with the refusals and notes of the command line. */
 async function makePlan(run: Session & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
   const { context, request, runner, store } = run
-  const byName = nodesByName(nodes)
-  const nodesOf = (names: readonly string[]): Node[] => names.flatMap((name) => byName.get(name) ?? [])
-  let planned = await runner.plan(context.signal)
-  const chosen = planned.refused === undefined ? chosenNodes(planned) : []
-  const skipped = request.onlyIf === undefined ? [] : await askOnlyIf(run, request.onlyIf, nodesOf(chosen))
-  if (skipped.length > 0) {
-    const names = new Set(skipped.map(({ node }) => node))
-    store.record = { ...store.record, nodes: chosen.filter((name) => !names.has(name)) }
-    planned = await runner.plan(context.signal)
-  }
-  const plan = completePlan({ plan: planned, request, record: store.record, nodes })
-  if (plan.refused === undefined) await requirePlaysFor(run, nodesOf(plannedNodes(plan)))
-  return { plan, skipped }
+  const { onlyIf, isNextNight } = request
+  const choice = await chooseNodes({
+    runner,
+    store,
+    nodes,
+    ask: onlyIf && ((asked) => askOnlyIf(run, onlyIf, asked)),
+    renew: isNextNight ? () => newIdentity(request, store.record.options) : undefined,
+    signal: context.signal,
+  })
+  if (choice.isRenewed && isText(context))
+    context.output.line('Starting anew with the nodes that need work now, and with those that are unfinished.')
+  const plan = completePlan({ plan: choice.plan, request, record: store.record, nodes })
+  const planned = new Set(plannedNodes(plan))
+  if (plan.refused === undefined)
+    await requirePlaysFor(
+      run,
+      nodes.filter(({ metadata }) => planned.has(metadata.name)),
+    )
+  return { ...choice, plan }
 }
 
 function requireAccepted({ refused }: RolloutPlan): void {
@@ -251,7 +255,8 @@ async function claim(
   if (isNew && plan.totalNodes === 0 && !plan.leftOut.some(({ reason }) => reason === NodeReason.NodeNotEmpty)) {
     requireNoneLeftOut(
       session,
-      plan.leftOut.map(({ node, message }) => ({ name: node, message })),
+      plan.leftOut.map(({ node, ...why }) => ({ name: node, ...why })),
+      nodes,
     )
     return false
   }
@@ -267,7 +272,6 @@ async function claim(
     )
     await takeLock(session)
     refuseUnfinished(await readRun(cluster.client))
-    store.record = { ...store.record, nodes: chosenNodes(plan) }
   }
   // The plan is checked again with fresh nodes, because a Kobe operator may have begun its own operation while the user was being asked.
   requireAccepted(completePlan({ plan, request, record: store.record, nodes: await listNodes(cluster.client) }))

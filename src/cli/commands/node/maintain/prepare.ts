@@ -12,6 +12,9 @@ import { doubtedNodes, isSubjectOf, isSuspectOfRun } from '../../../../core/main
 import {
   type CommandRecord,
   finishedCount,
+  isFinished,
+  isSkipped,
+  isWrittenOff,
   RUN_OBJECT,
   type RunRecord,
   unfinishedCommands,
@@ -27,7 +30,7 @@ import { RUN_DEFAULTS } from './maintain-options.ts'
 import type { MaintainRequest } from './request.ts'
 import { chooseNodes, refuseGrownPool, refuseSuspects, withStoredRetirement } from './retirement.ts'
 import { refusal } from './session.ts'
-import { wayOut } from './way-out.ts'
+import { OR_SKIP, skipLine, wayOut } from './way-out.ts'
 
 const unfinishedRun = (message: string, why: string, fix: string): UserError =>
   new UserError(message, { why, fix, code: 'UnfinishedRun', exitCode: EXIT.refused })
@@ -100,7 +103,7 @@ export function asScheduledResume(request: MaintainRequest, stored: StoredRun): 
     ...scheduledOptions(request),
   })
   return [
-    { ...request, mode: 'resume', onlyIf: undefined },
+    { ...request, mode: 'resume', isNextNight: true },
     { ...stored, record: { ...record, options } },
   ]
 }
@@ -110,7 +113,7 @@ export function refuseUnfinished(stored: StoredRun | undefined, which?: string):
   const record = readable(stored)
   throw unfinishedRun(
     ['this cluster has an unfinished run', which].filter(Boolean).join(' '),
-    `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes have had their turn; ${stored.writer} worked on it last`,
+    `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes are done; ${stored.writer} worked on it last`,
     'if it is no longer running, continue it with --resume or give it up with --abort',
   )
 }
@@ -121,13 +124,21 @@ function readable({ record }: StoredRun): RunRecord {
   throw unfinishedRun('the record of the unfinished run cannot be read', why, 'give the run up with --abort')
 }
 
+/** Returns what a run gets when it starts. The digest of its command is taken with the new ID as the salt. */
+export function newIdentity(
+  request: MaintainRequest,
+  options: RunRecord['options'],
+): Pick<RunRecord, 'id' | 'startedAt' | 'options'> {
+  const id = `${request.verb}-${randomHex(4)}`
+  const digest = options.commandDigest !== undefined && { commandDigest: digestOf(request, id) }
+  return { id, startedAt: formatTimestamp(Date.now()), options: { ...options, ...digest } }
+}
+
 export function newRecord(request: MaintainRequest, stored: StoredRun | undefined, nodes: readonly Node[]): RunRecord {
   const { verb, options, selection } = request
   refuseUnfinished(stored)
   const record = omitUndefined<RunRecord>({
-    id: `${verb}-${randomHex(4)}`,
-    startedAt: formatTimestamp(Date.now()),
-    options: { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) },
+    ...newIdentity(request, { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) }),
     selection,
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
     commands: new Map(),
@@ -151,18 +162,18 @@ function requireChecksAgain({ options, dropsChecks }: MaintainRequest, record: R
   )
 }
 
-function refuseDeleted(record: RunRecord, nodes: readonly Node[]): void {
+function refuseDeleted(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
   const exists = (name: string, command: CommandRecord): boolean =>
     nodes.some((node) => node.metadata.name === name && isSubjectOf(command, node))
   const [name, command] = unfinishedCommands(record).find((entry) => !exists(...entry)) ?? []
-  if (command === undefined) return
+  if (name === undefined || command === undefined) return
   const [why, fix] = command.retirement
     ? [describeOutcome(command), `make sure that its machine is gone too, and add --assume-done ${name}`]
     : [
         'the command may be removing nodes, which is the job of `kobe node retire`',
         `wait until it has registered again, or go on without it with --assume-done ${name}`,
       ]
-  throw refusal(`the Node ${name} was deleted during its turn`, why, fix)
+  throw refusal(`the Node ${name} was deleted during its turn`, why, fix + OR_SKIP, skipLine(request, [name], true))
 }
 
 export function recordToResume(
@@ -175,7 +186,8 @@ export function recordToResume(
   if (request.hasSelectors && !sameStatus(request.selection, before.selection))
     throw usageError('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
   requireChecksAgain(request, before)
-  const open = [...unfinishedCommands(before).map(([name]) => name), ...doubtedNodes(before, nodes)]
+  const unfinished = [...before.commands].filter(([, command]) => !isFinished(command) && !isWrittenOff(command))
+  const open = [...unfinished.map(([name]) => name), ...doubtedNodes(before, nodes)]
   const unreachable = unreachableChosenNodes(before, nodes).map(({ metadata }) => metadata.name)
   // A node that is still due may be named with --retry, because an earlier resume may have stopped before its second turn.
   const stray = [
@@ -193,15 +205,15 @@ export function recordToResume(
   const isOutdated = request.isScheduled && nodesWithOtherCommand(record).length > 0
   if (isOutdated || interruptedTest(record, nodes) === undefined) refuseBrokenNodes(request, record, nodes)
   if (record.options.retirement) refuseGrownPool(record, nodes)
-  refuseDeleted(record, nodes)
+  refuseDeleted(request, record, nodes)
   refuseRunningCommands(request, record, stored.writer)
   return record
 }
 
 function refuseBrokenNodes(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
   if (record.options.retirement) refuseSuspects(record, nodes)
-  const suspects = doubtedNodes(record, nodes).filter((name) =>
-    nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
+  const suspects = doubtedNodes(record, nodes).filter(
+    (name) => !isSkipped(record, name) && nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
   )
   if (suspects.length > 0)
     throw refusal(
@@ -217,6 +229,11 @@ function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writ
   throw refusal(
     'a command of this run may still be running',
     unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
-    `check the node, and ${writer}; then add ${request.isScheduled ? '--resume with ' : ''}${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}`,
+    `check the node, and ${writer}; then add ${request.isScheduled ? '--resume with ' : ''}${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}${OR_SKIP}`,
+    skipLine(
+      request,
+      unknown.map(([name]) => name),
+      true,
+    ),
   )
 }

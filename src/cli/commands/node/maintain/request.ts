@@ -15,6 +15,7 @@ import {
   durationText,
   firstGiven,
   flagOf,
+  givenList,
   listOption,
   type OptionName,
   type StringOptionName,
@@ -30,6 +31,10 @@ export interface MaintainRequest extends Resumption {
   readonly mode: 'start' | 'resume' | 'abort'
   /** True with `--scheduled`. The mode `start` then becomes `resume` if that option has left an unfinished run. */
   readonly isScheduled: boolean
+  /** True if `--scheduled` has turned the request into a resume. Such a run may choose its nodes again. */
+  readonly isNextNight?: boolean
+  /** The options as the user gave them, from which an error builds the command line to try next. */
+  readonly given: CommandInput['options']
   readonly command: readonly string[]
   /** The name under which the output shows the command, if Kobe built the command itself, as `kobe node drill` does. */
   readonly commandTitle?: string | undefined
@@ -72,7 +77,17 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
   const decision = given(['retry', 'retryChanged', 'assumeDone', 'withoutChecks'])
   if (decision && !options.resume) throw usageError(`${decision} needs --resume`, 'add that option')
   const besideAbort =
-    given(['resume', 'report', 'onlyIf', 'healthyIf', 'nextIf', 'until', 'replace', ...(retires ? [] : SELECTORS)]) ??
+    given([
+      'resume',
+      'report',
+      'onlyIf',
+      'healthyIf',
+      'nextIf',
+      'until',
+      'replace',
+      'skip',
+      ...(retires ? [] : SELECTORS),
+    ]) ??
     (rest.length > 0 && 'a command')
   if (options.abort && besideAbort)
     throw usageError(`--abort cannot be combined with ${besideAbort}`, 'remove one of them')
@@ -110,6 +125,16 @@ function refuseContradictions(input: CommandInput): void {
     )
   const both = listOption(input, 'retry').find((node) => listOption(input, 'assumeDone').includes(node))
   if (both !== undefined) throw usageError(`--retry and --assume-done both name ${both}`, 'remove one of them')
+  const decided = [...listOption(input, 'retry'), ...listOption(input, 'assumeDone')]
+  const skipped = listOption(input, 'skip').find((node) => decided.includes(node))
+  if (skipped !== undefined)
+    throw usageError(`--skip names ${skipped}, and so does --retry or --assume-done`, 'remove one of them')
+}
+
+function maxFailedOf(input: CommandInput): number | undefined {
+  const text = stringOption(input, 'maxFailed')
+  if (text === undefined || /^\d{1,2}$/.test(text)) return text === undefined ? undefined : Number(text)
+  throw usageError(`--max-failed does not accept ${text}`, 'pass a number of nodes from 0 to 99')
 }
 
 export const durationOrZero = (input: CommandInput, name: StringOptionName): string | undefined =>
@@ -202,6 +227,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     verb,
     mode: (['abort', 'resume'] as const).find(flag) ?? 'start',
     isScheduled: flag('scheduled') === true,
+    given: input.options,
     command: input.rest,
     onlyIf: onlyIfOf(input),
     checks: checksOf(input),
@@ -239,6 +265,8 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       allowPoolGrowth: flag('allowPoolGrowth'),
       ...roomOptionsOf(input),
       allowUnreadyWorkers: flag('allowUnreadyWorkers'),
+      skip: givenList(input, 'skip'),
+      maxFailed: maxFailedOf(input),
     }),
   }
 }

@@ -8,7 +8,7 @@ import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { isChosen, isSubjectOf, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import type { RunOptions } from '../../../../core/maintain/record.ts'
-import { isFinished, oldPoolOf, type RunRecord } from '../../../../core/maintain/record.ts'
+import { isFinished, isSkipped, oldPoolOf, type RunRecord } from '../../../../core/maintain/record.ts'
 import {
   hasHadCommand,
   hasRetiredMark,
@@ -79,7 +79,7 @@ export function howToReplaceSuspects(suspects: readonly string[], { options }: R
 }
 
 export function refuseSuspects(record: RunRecord, nodes: readonly Node[]): void {
-  const suspects = namesOf(nodes.filter(isSuspectOfRun))
+  const suspects = namesOf(nodes.filter(isSuspectOfRun)).filter((name) => !isSkipped(record, name))
   if (suspects.length > 0)
     throw refusal(
       `moved pods have failed on ${named(suspects)}`,

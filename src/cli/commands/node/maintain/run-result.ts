@@ -7,10 +7,10 @@ import type { NodeChanges } from '../../../../core/maintain/node-changes.ts'
 import { titled } from '../../../../core/nodes/availability/records/interruptions.ts'
 import { namesOfOngoingGaps } from '../../../../core/nodes/gaps/report-gaps.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
+import type { SkippedNode } from '../../../../operator/maintain/choose-nodes.ts'
 import type { UnreleasedNode } from '../../../../operator/maintain/node-marks.ts'
 import { printResult } from '../../../terminal/live/watch-operation.ts'
 import { SYSTEM_COLUMNS, systemRow } from '../report/run-report.ts'
-import type { SkippedNode } from './ask-nodes.ts'
 import type { Run } from './follow-run.ts'
 import { describeDeletable } from './retirement.ts'
 import type { CordonedNode } from './session.ts'
@@ -25,6 +25,8 @@ export interface RunResult extends NodeChanges {
   readonly notDone: readonly string[]
   readonly suspects: readonly string[]
   readonly skipped: readonly SkippedNode[]
+  /** The nodes that the run has gone on without, by `--skip` or `--max-failed`. */
+  readonly setAside: readonly SkippedNode[]
   readonly cordoned: readonly CordonedNode[]
   /** The nodes from which Kobe could not remove the run's annotations and taints, because the cluster refused the write. */
   readonly unreleased: readonly UnreleasedNode[]
@@ -40,10 +42,15 @@ function describeOtherCommand({ doneWithOtherCommand: nodes = [], resumable }: R
 
 export function describeCounts(result: RunResult): string {
   const { done, notDone, skipped, vanished, joined, deletable } = result
+  const setAside = result.setAside.map(({ node }) => node)
   const sentences = [
     `${done.length} of ${plural(done.length + notDone.length + vanished.length, 'node')} done`,
     ...describeOtherCommand(result),
-    ...titled('Not done', notDone),
+    ...titled(
+      'Not done',
+      notDone.filter((name) => !setAside.includes(name)),
+    ),
+    ...titled('Set aside', setAside),
     ...titled('Vanished', vanished),
     ...titled(`Joined during the run, and not ${deletable ? 'retired' : 'maintained'}`, joined),
     ...titled(

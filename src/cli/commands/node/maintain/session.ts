@@ -33,8 +33,8 @@ export interface Session {
 
 export const isText = ({ format }: CommandContext): boolean => format !== 'json' && format !== 'yaml'
 
-export const refusal = (message: string, why: string | undefined, fix: string): UserError =>
-  new UserError(message, { why, fix, exitCode: EXIT.refused })
+export const refusal = (message: string, why: string | undefined, fix: string, run?: string): UserError =>
+  new UserError(message, { why, fix, run, exitCode: EXIT.refused })
 
 export async function takeLock({ context: { signal, output }, lock }: Session): Promise<void> {
   if (lock.wasAcquired) return

@@ -3,20 +3,14 @@
 import { plural } from '../../../../base/plural.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
-import { type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { isSetAside, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
 import type { PlannedMove, RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import { rolloutPlanView } from '../../../../http/clusters/rollout-plan-view.ts'
+import { type Choice, plannedNodes } from '../../../../operator/maintain/choose-nodes.ts'
 import type { OperationRunner } from '../../../../operator/maintain/operation-runner.ts'
 import { printPlan } from '../../../nodes/plan-table.ts'
-import type { SkippedNode } from './ask-nodes.ts'
-import { plannedNodes } from './complete-plan.ts'
 import { isText, type Session } from './session.ts'
-
-export interface Choice {
-  readonly plan: RolloutPlan
-  readonly skipped: readonly SkippedNode[]
-}
 
 export function warnWithoutPlaceholder({ context, request: { verb, command, onlyIf = [] } }: Session): void {
   if (verb === 'retire' && command.some((word) => word.includes('{machine}'))) return
@@ -57,8 +51,14 @@ export async function showPlan(
     ['Command', request.commandTitle ?? request.command.map(asTyped).join(' ')],
   ])
   output.line()
+  printUnfinished(context, plan, record)
+}
+
+function printUnfinished({ output }: Session['context'], plan: RolloutPlan, record: RunRecord): void {
   for (const [name, { retry }] of unfinishedCommands(record).filter(([one]) => plannedNodes(plan).includes(one)))
-    output.line(`${name} goes first: its command ${retry ? 'runs' : 'does not run'} again.`)
+    output.line(
+      `${name} goes ${isSetAside(record, name) ? 'last' : 'first'}: its command ${retry ? 'runs' : 'does not run'} again.`,
+    )
 }
 
 const MAX_MOVES = 50

@@ -4,12 +4,14 @@ import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
 import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
+import { flagOf } from '../../../define-command.ts'
 import type { MaintainRequest } from './request.ts'
 
 /** Adds every node whose command has run to the nodes to retry, if the request has `--retry-changed`. */
 export function withChangedRetried(request: MaintainRequest, record: RunRecord | undefined): MaintainRequest {
+  const spared = [...request.assumeDone, ...(request.options.skip ?? []), ...(record?.options.skip ?? [])]
   const changed = [...((request.retriesChanged && record?.commands) || [])].flatMap(([name, command]) =>
-    command.outcome === undefined || request.assumeDone.includes(name) ? [] : name,
+    command.outcome === undefined || spared.includes(name) ? [] : name,
   )
   return changed.length === 0 ? request : { ...request, retry: [...new Set([...request.retry, ...changed])] }
 }
@@ -67,3 +69,26 @@ export function wayOut(
     commandLine: ['kobe node maintain', ...[...words, '--', ...request.command].map(asTyped)].join(' '),
   }
 }
+
+/** The options that decide about single nodes or files once, so that the next command line must not repeat them. */
+const SPENT: readonly string[] = ['retry', 'retryChanged', 'assumeDone', 'report']
+
+/** Returns the user's command line with `--skip` for these nodes, or undefined if there are none. */
+export function skipLine(request: MaintainRequest, nodes: readonly string[], resumes: boolean): string | undefined {
+  if (nodes.length === 0) return undefined
+  const { verb, given, command } = request
+  const options = {
+    ...given,
+    ...(resumes && !given.scheduled && { resume: true }),
+    skip: [...(request.options.skip ?? []), ...nodes],
+  }
+  const words = Object.entries(options).flatMap(([name, value]) => {
+    if (resumes && SPENT.includes(name)) return []
+    if (typeof value === 'boolean') return value ? flagOf(name) : flagOf(name).replace('--', '--no-')
+    return [value ?? []].flat().flatMap((one) => [flagOf(name), String(one)])
+  })
+  return [`kobe node ${verb}`, ...[...words, ...(command.length > 0 ? ['--', ...command] : [])].map(asTyped)].join(' ')
+}
+
+/** The end of an error's advice that introduces a `skipLine`. */
+export const OR_SKIP = '; the following line goes on without the nodes that are in the way'

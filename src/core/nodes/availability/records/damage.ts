@@ -57,7 +57,8 @@ function describeDamage(
 ): string | undefined {
   if (nodes !== undefined) {
     const sets = awaitedDaemonSets(facts).filter((set) => set.metadata.uid === uid && generationOf(set) === revision)
-    const lacking = nodes.filter((node) => absentDaemons(facts, node, sets).length > 0)
+    const isAccepted = (node: string): boolean => facts.byName.get(node)?.machine?.command?.isSetAside === true
+    const lacking = nodes.filter((node) => !isAccepted(node) && absentDaemons(facts, node, sets).length > 0)
     return lacking.length === 0 ? undefined : `${name} is not Ready on ${named(lacking)}`
   }
   const workload = findWorkload(facts, uid)

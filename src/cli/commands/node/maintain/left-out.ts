@@ -1,0 +1,111 @@
+/** Judges the nodes that a run goes on without: which of them the user has accepted, and which a `--skip` would get past. */
+
+import type { Node } from '../../../../api/builtin/node.ts'
+import { byCause } from '../../../../api/causes.ts'
+import { hasReadyCondition, isControlNode } from '../../../../api/node-facts.ts'
+import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../../base/plural.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import type { OperationView } from '../../../../client/follow-operation.ts'
+import { nodeSaysDoNotDisrupt } from '../../../../core/drain/do-not-disrupt.ts'
+import { failuresOf } from '../../../../core/maintain/failures.ts'
+import { nodesByName } from '../../../../core/maintain/node-changes.ts'
+import { isSetAside, isSkipped, type RunRecord } from '../../../../core/maintain/record.ts'
+import { RUNS_KOBE } from '../../../../core/maintain/targets.ts'
+import type { SkippedNode } from '../../../../operator/maintain/choose-nodes.ts'
+import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
+import { EXIT, UserError, usageError } from '../../../user-error.ts'
+import { isText, type Session } from './session.ts'
+
+const MAX_NAMED = 20
+
+/**
+ * Throws if `--skip` names anything but a worker, because a misspelt name would let the command run on the node that
+ * was meant. A schedule only warns of an unknown name, so that it goes on once somebody has deleted that Node.
+ */
+export function requireWorkersToSkip(
+  { request, context }: Session,
+  stored: StoredRun | undefined,
+  nodes: readonly Node[],
+): void {
+  const byName = nodesByName(nodes)
+  for (const name of request.options.skip ?? []) {
+    const node = byName.get(name)
+    if (node !== undefined && isControlNode(node))
+      throw usageError(`--skip takes only workers, and ${name} is a control node`, 'choose the others with --node')
+    if (node !== undefined || stored?.record?.nodes?.includes(name)) continue
+    if (!request.isScheduled) throw usageError(`--skip ${name} names no node of this cluster`, 'correct the name')
+    context.output.note(`kobe: warning: --skip ${name} names no node of this cluster`)
+  }
+}
+
+interface LeftOutNode {
+  readonly name: string
+  readonly reason?: string
+  readonly message: string
+}
+
+/**
+ * Throws if nodes were left out that the user has not excluded. A schedule may run in the cluster, and then on another
+ * node each time, so its own node is only named.
+ */
+export function requireNoneLeftOut(
+  { context, request }: Session,
+  leftOut: readonly LeftOutNode[],
+  nodes: readonly Node[],
+): void {
+  const byName = nodesByName(nodes)
+  const open = leftOut.filter(
+    ({ name, reason }) =>
+      reason !== NodeReason.SkippedByName &&
+      !(request.isScheduled && nodeSaysDoNotDisrupt(byName.get(name)?.metadata.annotations)),
+  )
+  const names = open.map(({ name }) => name)
+  if (names.length === 0) return
+  if (request.isScheduled && open.every(({ message }) => message === RUNS_KOBE)) {
+    if (isText(context)) context.output.line(`Only ${someOf(names)} is left, because Kobe is running on it.`)
+    return
+  }
+  throw new UserError(`${plural(names.length, 'node was', 'nodes were')} left out: ${someOf(names, MAX_NAMED)}`, {
+    why: byCause(open.slice(0, MAX_NAMED)).join('; '),
+    fix: 'remove the cause, and start a new run that names them with --node',
+    code: 'UnfinishedRun',
+    exitCode: EXIT.operationFailed,
+  })
+}
+
+/** The failures that one node causes. After any other, such as failing pods or a failing check, the next node would fail too. */
+const OF_ONE_NODE: ReadonlySet<string | undefined> = new Set([
+  NodeReason.CommandFailed,
+  NodeReason.DrainFailed,
+  NodeReason.NodeNotEmpty,
+  NodeReason.NodeTimeout,
+  NodeReason.NodeUnreachable,
+  NodeReason.NoRoom,
+  NodeReason.PodMustStay,
+  NodeReason.PreflightFailed,
+  NodeReason.SetAside,
+])
+
+/** Returns the workers that have failed, are down or were refused their turn, if a run without them would get further. */
+export function nodesInTheWay(record: RunRecord, ended: OperationView | undefined, nodes: readonly Node[]): string[] {
+  if (ended?.phase !== 'Failed' || !OF_ONE_NODE.has(ended.reason)) return []
+  const failed = ended.nodes.filter(({ step, cause }) => step === 'Failed' && cause?.reason !== NodeReason.BatchFailed)
+  const leftOut = ended.result?.leftOut?.filter(({ reason }) => OF_ONE_NODE.has(reason)) ?? []
+  const names = new Set([...failed, ...leftOut].map(({ name }) => name))
+  return nodes
+    .filter((node) => !isControlNode(node) && (names.has(node.metadata.name) || !hasReadyCondition(node)))
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => !isSkipped(record, name))
+}
+
+/** Returns the nodes that the run has gone on without, by `--skip` or `--max-failed`. */
+export function setAsideNodes(record: RunRecord, ended: Pick<OperationView, 'result'> | undefined): SkippedNode[] {
+  const down = ended?.result?.leftOut?.filter(({ reason }) => reason === NodeReason.SetAside) ?? []
+  const causes = new Map([
+    ...down.map(({ name, message }) => [name, message] as const),
+    ...failuresOf(record).flatMap(([name, { why }]) => (isSetAside(record, name) ? [[name, why] as const] : [])),
+    ...(record.options.skip ?? []).map((name) => [name, 'it is named with --skip'] as const),
+  ])
+  return [...causes].map(([node, why]) => ({ node, why }))
+}

@@ -1,0 +1,79 @@
+/** Keeps the record of the workers that `--max-failed` applies to, and decides when a resumed run tries them again. */
+
+import type { Node } from '../../api/builtin/node.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import type { OperationLock } from '../../api/v1alpha1/managed-cluster-status.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { hasSucceeded, mayStillRun } from './command-stage.ts'
+import { currentBootId } from './node-changes.ts'
+import { type Failure, failureOf, type RunRecord, withCommand } from './record.ts'
+
+export const failuresOf = (record: RunRecord): [string, Failure][] =>
+  Object.keys(record.failures ?? {}).flatMap((name) => {
+    const failure = failureOf(record, name)
+    return failure ? [[name, failure]] : []
+  })
+
+export function withFailures(record: RunRecord, failures: readonly (readonly [string, Failure])[]): RunRecord {
+  return omitUndefined<RunRecord>({
+    ...record,
+    failures: failures.length > 0 ? Object.fromEntries(failures) : undefined,
+  })
+}
+
+/** Copies the planner's verdicts into the record, in which they outlast the operation. */
+export function withVerdicts(record: RunRecord, { failures = [] }: Pick<OperationLock, 'failures'> = {}): RunRecord {
+  const added = failures.map(({ name, message, verdict }): [string, Failure] => [
+    name,
+    omitUndefined<Failure>({
+      why: message,
+      isBlocked: verdict === 'Blocked' || undefined,
+      hasBegun: record.commands.has(name) || undefined,
+      turn: verdict === 'OverLimit' ? 'First' : 'None',
+    }),
+  ])
+  return added.length === 0 ? record : withFailures(record, [...failuresOf(record), ...added])
+}
+
+function nextTurn({ commands, options }: RunRecord, node: Node): Failure['turn'] {
+  const command = commands.get(node.metadata.name)
+  if (!hasReadyCondition(node) || (command && mayStillRun(command))) return 'None'
+  // A node that has come back since only has to be verified. Until then it would keep its cordon for nothing.
+  const isBack = command && hasSucceeded(command) && (!options.reboots || currentBootId(node) !== command.bootId)
+  return isBack ? 'First' : 'Last'
+}
+
+/**
+ * Returns the record of a resumed run with the next turn of each failed node. If more nodes have failed than the limit
+ * allows, none is set aside. Nor is one of the `named` nodes, about which the user has decided.
+ */
+export function withNextTurns(
+  record: RunRecord,
+  nodes: ReadonlyMap<string, Node>,
+  named: readonly string[],
+): RunRecord {
+  const { maxFailed = 0 } = record.options
+  const present = failuresOf(record).filter(([name]) => nodes.has(name))
+  const isWithinLimit = maxFailed > 0 && present.filter(([, { isBlocked }]) => !isBlocked).length <= maxFailed
+  const failures = present.map(([name, failure]): [string, Failure] => {
+    const node = nodes.get(name)
+    return [
+      name,
+      { ...failure, turn: node && isWithinLimit && !named.includes(name) ? nextTurn(record, node) : 'First' },
+    ]
+  })
+  return failures.reduce(
+    (next, [name, { turn }]) => {
+      const command = next.commands.get(name)
+      return command && turn === 'Last' ? withCommand(next, name, { ...command, retry: true }) : next
+    },
+    withFailures(record, failures),
+  )
+}
+
+/** Returns how many of these nodes may fail to answer `--only-if`. An earlier failure of one of them does not count twice. */
+export function roomForFailures(record: RunRecord, asked: readonly Node[]): number {
+  const names = new Set(asked.map(({ metadata }) => metadata.name))
+  const others = failuresOf(record).filter(([name, { isBlocked }]) => !isBlocked && !names.has(name))
+  return Math.max(0, (record.options.maxFailed ?? 0) - others.length)
+}

@@ -1,0 +1,57 @@
+/**
+ * Decides which nodes a schedule takes when it continues an unfinished run. A node that fails or is blocked every night
+ * keeps the run unfinished, and must not keep the other nodes from their next patch.
+ */
+
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { RolloutPlan } from '../nodes/state/cluster-insight.ts'
+import { failuresOf, withFailures } from './failures.ts'
+import { type CommandRecord, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
+
+/** Returns the nodes that the plan has to leave out, that are blocked or set aside, or whose drain has failed before. */
+export function stuckNodes(record: RunRecord, { batches, leftOut }: RolloutPlan): ReadonlySet<string> {
+  const hasFailedDrain = (name: string): boolean =>
+    record.cluster?.failedNodes?.includes(name) === true && !record.commands.has(name)
+  const stuck = batches.flatMap(({ nodes, waitsFor }) =>
+    nodes.filter(
+      ({ name, findings }) =>
+        isSetAside(record, name) ||
+        hasFailedDrain(name) ||
+        (!record.commands.has(name) && (waitsFor.length > 0 || findings.some(({ blocks }) => blocks))),
+    ),
+  )
+  return new Set([...stuck.map(({ name }) => name), ...leftOut.map(({ node }) => node)])
+}
+
+/**
+ * Returns the record of a new run that has yet to choose its nodes. It inherits the unfinished commands, the failures,
+ * and what the old run knows of the workloads. No finished node carries over, so the new run begins with one node and
+ * proves its change anew.
+ */
+export function startedAnew(record: RunRecord, start: Pick<RunRecord, 'id' | 'startedAt' | 'options'>): RunRecord {
+  const { selection, systems, cluster, operation, lastBatch } = record
+  // A digest is salted with the ID of its run, so it would never match again.
+  const commands = [...record.commands].flatMap(([name, { digest: _spent, ...command }]): [string, CommandRecord][] =>
+    isFinished(command) || isWrittenOff(command) ? [] : [[name, command]],
+  )
+  const next = omitUndefined<RunRecord>({
+    ...start,
+    selection,
+    systems,
+    commands: new Map(commands),
+    cluster,
+    operation: operation?.finishedAt === undefined ? operation : undefined,
+    lastBatch,
+  })
+  return withFailures(next, failuresOf(record))
+}
+
+/**
+ * Returns those of the chosen nodes that go last, because an earlier night has finished them. With `--until`, the others
+ * would otherwise never get a turn. If no other node waits, the usual order applies.
+ */
+export function retakenNodes(record: RunRecord, chosen: readonly string[], stuck: ReadonlySet<string>): string[] {
+  const earlier = new Set([...(record.retaken ?? []), ...(record.outdated ?? [])])
+  const isRetaken = (name: string): boolean => earlier.has(name) || isFinished(record.commands.get(name))
+  return chosen.some((name) => !isRetaken(name) && !stuck.has(name)) ? chosen.filter(isRetaken) : []
+}

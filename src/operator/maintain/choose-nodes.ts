@@ -1,0 +1,101 @@
+/** Chooses the nodes of a new run, or of a scheduled one that continues, and makes its plan. */
+
+import type { Node } from '../../api/builtin/node.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { nodeSaysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
+import { failuresOf, withFailures } from '../../core/maintain/failures.ts'
+import { retakenNodes, startedAnew, stuckNodes } from '../../core/maintain/next-night.ts'
+import { nodesByName } from '../../core/maintain/node-changes.ts'
+import { type Failure, isFinished, isSkipped, type RunRecord } from '../../core/maintain/record.ts'
+import { interruptedTest } from '../../core/maintain/resume.ts'
+import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
+import type { OperationRunner } from './operation-runner.ts'
+
+export interface SkippedNode {
+  readonly node: string
+  readonly why: string
+}
+
+/** The nodes for which `--only-if` has said that they need no work, and those for which it has ended with an error. */
+export type Answers = Readonly<Record<'unneeded' | 'unanswered', readonly SkippedNode[]>>
+
+interface Choosing {
+  readonly runner: Pick<OperationRunner, 'plan'>
+  readonly store: { record: RunRecord }
+  readonly nodes: readonly Node[]
+  /** Runs `--only-if`. It rejects if the run cannot go on without the nodes that give no answer. */
+  readonly ask: ((nodes: readonly Node[]) => Promise<Answers>) | undefined
+  /** Set if a schedule continues the run. It returns the identity that the run gets if it starts anew. */
+  readonly renew: (() => Pick<RunRecord, 'id' | 'startedAt' | 'options'>) | undefined
+  readonly signal: AbortSignal
+}
+
+export interface Choice {
+  readonly plan: RolloutPlan
+  readonly skipped: readonly SkippedNode[]
+  /** Whether a schedule has replaced its unfinished run with a new one. */
+  readonly isRenewed?: boolean
+}
+
+export const plannedNodes = ({ batches }: RolloutPlan): string[] =>
+  batches.flatMap(({ nodes }) => nodes.map(({ name }) => name))
+
+const nodesOfPlan = (plan: RolloutPlan): string[] => [...plannedNodes(plan), ...plan.leftOut.map(({ node }) => node)]
+
+/** Leaves the chosen nodes in the store's record, which is not saved yet. A resume keeps the nodes that it has. */
+export async function chooseNodes(choosing: Choosing): Promise<Choice> {
+  const { runner, store, nodes, ask, renew, signal } = choosing
+  const before = store.record
+  const plan = await runner.plan(signal)
+  if (plan.refused !== undefined) return { plan, skipped: [] }
+  if (before.nodes === undefined) return await narrow(choosing, plan)
+  const stuck = stuckNodes(before, plan)
+  const isStuck = stuck.size > 0 && plannedNodes(plan).every((name) => stuck.has(name))
+  if (renew === undefined || (ask === undefined && !isStuck) || interruptedTest(before, nodes))
+    return { plan, skipped: [] }
+  return await chooseAgain(choosing, startedAnew(before, renew()), stuck)
+}
+
+/** Chooses as a new run would. The unfinished run goes on with that choice, unless a node that it has finished is taken again. */
+async function chooseAgain(choosing: Choosing, anew: RunRecord, stuck: ReadonlySet<string>): Promise<Choice> {
+  const { runner, store, nodes, ask, signal } = choosing
+  const before = store.record
+  store.record = anew
+  const { skipped, plan: renewed } = await narrow(choosing, await runner.plan(signal))
+  if (renewed.refused !== undefined) return { plan: renewed, skipped }
+  const chosen = store.record.nodes ?? []
+  const finished = new Set([...before.commands].flatMap(([name, command]) => (isFinished(command) ? name : [])))
+  const isDown = (node: Node): boolean => finished.has(node.metadata.name) && !hasReadyCondition(node)
+  // A finished node that has gone down since counts against `--max-failed` only in a run that has not changed it.
+  const isRenewed =
+    ask === undefined || chosen.some((name) => finished.has(name)) || (!!before.options.maxFailed && nodes.some(isDown))
+  store.record = isRenewed
+    ? { ...store.record, retaken: retakenNodes(before, chosen, stuck) }
+    : withFailures({ ...before, nodes: [...finished, ...chosen] }, failuresOf(store.record))
+  return {
+    plan: await runner.plan(signal),
+    skipped: isRenewed ? skipped : skipped.filter(({ node }) => !finished.has(node)),
+    isRenewed,
+  }
+}
+
+/** Chooses those nodes of the plan that need work. A node with an unfinished command stays chosen, and is not asked. */
+async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: RolloutPlan): Promise<Choice> {
+  const { record } = store
+  if (plan.refused !== undefined) return { plan, skipped: [] }
+  const byName = nodesByName(nodes)
+  const selected = [...new Set([...nodesOfPlan(plan), ...record.commands.keys()])]
+  const isExcluded = ({ metadata: { name, annotations } }: Node): boolean =>
+    record.commands.has(name) ||
+    isSkipped(record, name) ||
+    (record.options.scheduled === true && nodeSaysDoNotDisrupt(annotations))
+  const asked = selected.flatMap((name) => byName.get(name) ?? []).filter((node) => !isExcluded(node))
+  const { unneeded = [], unanswered = [] } = (await ask?.(asked)) ?? {}
+  const dropped = new Set(unneeded.map(({ node }) => node))
+  const chosen = selected.filter((name) => !dropped.has(name))
+  store.record = withFailures({ ...record, nodes: chosen }, [
+    ...failuresOf(record).filter(([name]) => chosen.includes(name)),
+    ...unanswered.map(({ node, why }): [string, Failure] => [node, { why, turn: 'None' }]),
+  ])
+  return { plan: dropped.size + unanswered.length > 0 ? await runner.plan(signal) : plan, skipped: unneeded }
+}

@@ -1,0 +1,156 @@
+/** `kobe node maintain` with `--skip`, `--max-failed` and `--scheduled`, on the virtual clock. */
+import { expect, test } from 'vitest'
+import type { CommandOutcome, RunOptions } from '../../../src/core/maintain/record.ts'
+import type { Stored } from '../../explore/clusters/api-server.ts'
+import { type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
+import { runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
+import type { Cell } from '../../support/safeguards/cell.ts'
+import { deployment, type Hazard, statefulSet } from '../../support/safeguards/hazard.ts'
+import { runCell } from '../../support/safeguards/run-cell.ts'
+import { WAYS } from '../../support/safeguards/ways.ts'
+
+const OPTIONS: Partial<RunOptions> = { soak: '5s', nodeTimeout: '3m', drainTimeout: '30s' }
+
+const worker = (number: number): string => `worker-${number}`
+const workers = (count: number): string[] => Array.from({ length: count }, (_, index) => worker(index + 1))
+
+interface Team {
+  readonly cell: Cell
+  /** Runs the command line once, and returns the operation's last status with the nodes for which the command ran. */
+  run(run?: Omit<VirtualRun, 'command'>, outcomeOf?: (node: string) => CommandOutcome): Promise<Stored>
+}
+
+/** Fails if an app ever has fewer serving pods than `keeps` says. */
+async function inCluster(
+  { keeps, ...hazard }: Pick<Hazard, 'chosen' | 'apps'> & { keeps: Record<string, number> },
+  act: (team: Team) => Promise<void>,
+): Promise<void> {
+  async function play(world: MessyWorld, cell: Cell): Promise<Stored> {
+    world.stopOperator()
+    async function run({ options, ...more }: VirtualRun = {}, outcomeOf = (_node: string): CommandOutcome => 0) {
+      const ran: string[] = []
+      const command = async (node: string): Promise<CommandOutcome> => outcomeOf(ran[ran.push(node) - 1] ?? '')
+      return { ...(await runVirtually(world, { ...more, command, options: { ...OPTIONS, ...options } })), ran }
+    }
+    await act({ cell, run })
+    return { phase: 'Failed' }
+  }
+  const expects = () => ({ ends: 'either', keeps }) as const
+  const trace = process.env['TRACE'] ? console.log : undefined
+  expect((await runCell({ ...hazard, expects }, { ...WAYS.maintain, run: play }, trace)).findings).toEqual([])
+}
+
+const failsOn =
+  (...names: string[]) =>
+  (node: string): CommandOutcome =>
+    Number(names.includes(node))
+
+const leftOut = ({ result }: Stored): string[] =>
+  (result.leftOut ?? []).map(({ name, reason }: Stored) => `${name} ${reason}`)
+
+async function switchOff(cell: Cell, name: string): Promise<void> {
+  cell.request(name, 'Stopping')
+  await cell.clock.advance(MINUTE_MS)
+}
+
+const FIVE = { chosen: 5, apps: [deployment('web', 5)], keeps: { web: 3 } }
+
+test('a command that fails everywhere costs one node under --max-failed 5, also on the next night', () =>
+  inCluster(FIVE, async ({ run }) => {
+    for (const _night of [1, 2]) {
+      const { ran, phase } = await run({ options: { maxFailed: 5, scheduled: true }, onlyIf: () => 0 }, () => 1)
+      expect([phase, ran]).toEqual(['Failed', [worker(1)]])
+    }
+  }))
+
+test('a failure beyond the limit stops the run, and a resume with a higher limit retries the failed nodes last', () =>
+  inCluster(FIVE, async ({ run, cell }) => {
+    const bad = [worker(2), worker(3)]
+    const first = await run({ options: { maxFailed: 1 } }, failsOn(...bad))
+    expect([first.ran, leftOut(first)]).toEqual([workers(3), ['worker-2 SetAside']])
+    expect(first.message).toContain('CommandFailed: worker-3')
+    expect(bad.map((name) => cell.node(name).spec.unschedulable)).toEqual([true, true])
+
+    const second = await run({ options: { maxFailed: 2 } }, failsOn(worker(2)))
+    expect([second.ran, leftOut(second)]).toEqual([[4, 5, 2, 3].map(worker), ['worker-2 SetAside']])
+    const third = await run()
+    expect([third.phase, third.ran, cell.node(worker(2)).spec.unschedulable]).toEqual([
+      'Succeeded',
+      [worker(2)],
+      undefined,
+    ])
+  }))
+
+test('a command that has timed out is set aside, and no resume repeats it unasked', () =>
+  inCluster(FIVE, async ({ run }) => {
+    const options = { maxFailed: 1 }
+    expect((await run({ options }, (node) => (node === worker(3) ? 'TimedOut' : 0))).ran).toEqual(workers(5))
+    const again = await run({ options })
+    expect([again.ran, leftOut(again)]).toEqual([[], ['worker-3 SetAside']])
+    expect((await run({ options, retry: [worker(3)] })).phase).toBe('Succeeded')
+  }))
+
+test('a resume with --skip goes on without the failed node, which keeps its cordon', () =>
+  inCluster(FIVE, async ({ run, cell }) => {
+    await run({}, failsOn(worker(1)))
+    const resumed = await run({ options: { skip: [worker(1)] } })
+    expect([resumed.phase, resumed.ran, leftOut(resumed)]).toEqual([
+      'Succeeded',
+      workers(5).slice(1),
+      ['worker-1 SkippedByName'],
+    ])
+    expect(cell.node(worker(1)).spec.unschedulable).toBe(true)
+  }))
+
+test('a database that has lost a member with a dead node blocks the nodes of its other members, and no further one', () =>
+  inCluster(
+    { chosen: 6, apps: [deployment('web', 6), statefulSet('db', 3, { homes: [1, 2, 3] })], keeps: { db: 2, web: 3 } },
+    async ({ run, cell }) => {
+      await switchOff(cell, worker(1))
+      const { ran, phase } = await run({ options: { maxFailed: 1 } })
+      expect([phase, ran]).toEqual(['Failed', [4, 5, 6].map(worker)])
+    },
+  ))
+
+test('the last Ready pod of a pair stays while the other one is on a dead node', () =>
+  inCluster(
+    { chosen: 4, apps: [deployment('web', 4), statefulSet('db', 2, { homes: [1, 2] })], keeps: { db: 1 } },
+    async ({ run, cell }) => {
+      await switchOff(cell, worker(1))
+      expect((await run({ options: { skip: [worker(1)] } })).ran).toEqual([3, 4].map(worker))
+    },
+  ))
+
+const BLOCKED = deployment('vault', 1, { homes: [4], budget: { name: 'vault', spec: { maxUnavailable: 0 } } })
+
+test('without --only-if, a schedule starts anew once only a blocked node is left', () =>
+  inCluster({ chosen: 4, apps: [deployment('web', 3), BLOCKED], keeps: { web: 2, vault: 1 } }, async ({ run }) => {
+    for (const _night of [1, 2]) {
+      const { ran, message } = await run({ options: { scheduled: true } })
+      expect([ran.toSorted(), message]).toEqual([workers(3), expect.stringContaining('DrainFailed: worker-4')])
+    }
+  }))
+
+test('in a week of nights, three bad nodes keep no patch from any other node', { timeout: 600_000 }, () => {
+  const [blocked, failing, dying] = [worker(4), worker(9), worker(15)]
+  const apps = [deployment('web', 6, { homes: [1, 2, 3, 9, 15, 20] }), statefulSet('db', 2, { homes: [5, 6] }), BLOCKED]
+  return inCluster({ chosen: 20, apps, keeps: { web: 3, db: 1, vault: 1 } }, async ({ run, cell }) => {
+    const patches = new Map<string, number>()
+    for (let night = 1; night <= 7; night += 1) {
+      if (night === 3) await switchOff(cell, dying)
+      const isDead = (node: string): boolean => night >= 3 && node === dying
+      const needsPatch = (node: string): number => Number(patches.get(node) === night)
+      const { ran, phase } = await run(
+        {
+          options: { scheduled: true, maxFailed: 2, maxUnavailable: 3 },
+          onlyIf: (node) => (isDead(node) ? 255 : needsPatch(node)),
+        },
+        (node) => (node === failing ? 1 : Number(!patches.set(node, night))),
+      )
+      const behind = workers(20).filter((node) => patches.get(node) !== night)
+      expect([night, phase, behind]).toEqual([night, 'Failed', [blocked, failing, ...(night < 3 ? [] : [dying])]])
+      expect(new Set(ran).size).toBe(ran.length)
+      await cell.clock.advance(MINUTE_MS)
+    }
+  })
+})
