@@ -6,6 +6,7 @@
 import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
 import { fnv1a32 } from '../../base/fnv.ts'
 import { memoize } from '../../base/memoize.ts'
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
@@ -67,6 +68,12 @@ export function withStartedCommand(
     systems: known < 0 ? [...systems, systemOf(node)] : systems,
     boots: record.boots ?? record.nodes?.map((one) => bootOf(nodes.get(one))),
   }
+}
+
+/** Returns the entry of a node that counts as changed although no command of the run has started for it. */
+export function assumedDone(node: Node, now: number): CommandRecord {
+  const at = formatTimestamp(now)
+  return { startedAt: at, endedAt: at, bootId: currentBootId(node), outcome: 'Assumed' }
 }
 
 const lastStart = memoize((commands: RunRecord['commands']): string =>

@@ -81,10 +81,7 @@ function staysProtected(node: Node, end: RunEnd): boolean {
   const { record, isFinal, givesBack } = end
   if (staysRetired(node, end)) return !isFinal || record?.options.makeRoom === true
   if (isRetired(node)) return !givesBack?.has(node.metadata.name)
-  const suspectedBy = node.metadata.annotations?.[Annotation.suspectedBy]
-  return (
-    suspectedBy !== undefined && node.spec?.unschedulable === true && (!isFinal || suspectedBy !== MAINTENANCE_OWNER)
-  )
+  return node.metadata.annotations?.[Annotation.suspectedBy] !== undefined && node.spec?.unschedulable === true
 }
 
 /** Returns true if the node is left cordoned for a person to look at, because its command is unfinished or it is suspect. */
@@ -119,7 +116,7 @@ export function planRunEnd(observed: ObservedNode, end: RunEnd): NodeWrite[] {
     isAlone && unguardNode(facts, guardsToRemove(observed, end)),
     // Without the run's annotations, nothing else would tell later operations to leave the node out of the load balancers.
     isFinal && facts.guards?.loadBalancers === 'ours' && isLeftForRepair(node, end) && excludeUntilUncordoned(facts),
-    isFinal && suspicionOf(node, MAINTENANCE_OWNER) && suspectNode(facts, 'Forget'),
+    isFinal && suspicionOf(node, MAINTENANCE_OWNER) === 'UncordonedByHand' && suspectNode(facts, 'Forget'),
     record && facts.annotations?.[Annotation.restartId] === record.id && suspectNode(facts, 'Repeat'),
   ].flatMap((write) => write || [])
 }

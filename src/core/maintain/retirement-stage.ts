@@ -8,7 +8,6 @@
 
 import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
-import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -18,7 +17,7 @@ import { barrierId, barrierIdsOf, whyNotInService } from '../nodes/state/in-serv
 import { offerOf } from '../nodes/state/offer.ts'
 import { CORDON_TAINT } from '../placement/taints.ts'
 import { type Circumstances, hasSucceeded, type Stage, stageOf } from './command-stage.ts'
-import { currentBootId, idOf, isChosen } from './node-changes.ts'
+import { assumedDone, idOf, isChosen } from './node-changes.ts'
 import { type CommandRecord, isFinished, isSkipped, type RetiredNode, type RunRecord, withCommand } from './record.ts'
 import { isRetired } from './retired-nodes.ts'
 
@@ -161,7 +160,5 @@ export const unreachableChosenNodes = (record: RunRecord, nodes: readonly Node[]
 
 /** Returns the entry of an unreachable node that counts as empty, because the user has switched its machine off. */
 export function assumedEmpty(node: Node, now: number): CommandRecord {
-  const at = formatTimestamp(now)
-  const retirement = { id: idOf(node), isEmptied: true } as const
-  return withRetirementEnd({ startedAt: at, endedAt: at, bootId: currentBootId(node), outcome: 'Assumed', retirement })
+  return withRetirementEnd({ ...assumedDone(node, now), retirement: { id: idOf(node), isEmptied: true } })
 }

@@ -5,7 +5,7 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { nodeSaysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
 import { failuresOf, withFailures } from '../../core/maintain/failures.ts'
 import { retakenNodes, startedAnew, stuckNodes } from '../../core/maintain/next-night.ts'
-import { nodesByName } from '../../core/maintain/node-changes.ts'
+import { isSuspectOfRun, nodesByName } from '../../core/maintain/node-changes.ts'
 import { type Failure, isFinished, isSkipped, type RunRecord } from '../../core/maintain/record.ts'
 import { interruptedTest } from '../../core/maintain/resume.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
@@ -79,7 +79,7 @@ async function chooseAgain(choosing: Choosing, anew: RunRecord, stuck: ReadonlyS
   }
 }
 
-/** Chooses those nodes of the plan that need work. A node with an unfinished command stays chosen, and is not asked. */
+/** Chooses those nodes of the plan that need work. A suspect node, or one with an unfinished command, stays chosen and is not asked. */
 async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: RolloutPlan): Promise<Choice> {
   const { record } = store
   if (plan.refused !== undefined) return { plan, skipped: [] }
@@ -89,7 +89,9 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
     record.commands.has(name) ||
     isSkipped(record, name) ||
     (record.options.scheduled === true && nodeSaysDoNotDisrupt(annotations))
-  const asked = selected.flatMap((name) => byName.get(name) ?? []).filter((node) => !isExcluded(node))
+  const asked = selected
+    .flatMap((name) => byName.get(name) ?? [])
+    .filter((node) => !isExcluded(node) && !isSuspectOfRun(node))
   const { unneeded = [], unanswered = [] } = (await ask?.(asked)) ?? {}
   const dropped = new Set(unneeded.map(({ node }) => node))
   const chosen = selected.filter((name) => !dropped.has(name))

@@ -42,7 +42,7 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
       .filter(isCommands)
       .filter(({ heading }) => heading === 'Recover from a bad patch')
     const start = (block: typeof patch) =>
-      world.shell(commandsIn(block!)[0]!.replace('maintain', 'maintain --yes --settle-time 0s'))
+      world.shell(commandsIn(block!)[0]!.replace('maintain', 'maintain --yes --settle-time 0s --soak 0s'))
     await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: 'true' })
     expectPrinted(patch!, await expectEnd(start(patch), 9, '\n\nNo workload went down. Suspect: worker-1.\n'))
     expect([world.ran(), await world.cordoned(), (await readyPods(world)).length]).toEqual([
@@ -129,7 +129,7 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
   test('a command that reboots another node stops the run, and a resume accepts that', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-1', 'hold')
-    const run = world.shell('kobe node maintain --yes --settle-time 0s -- ./patch.sh {name}')
+    const run = world.shell('kobe node maintain --yes --settle-time 0s --soak 0s -- ./patch.sh {name}')
     await run.runsFor('worker-1')
     await world.reboot('worker-3')
     world.release('worker-1')
@@ -217,7 +217,7 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
 
 /** `performance.md` has the figures for a gigabyte. */
 const FLOOD_MB = Number(process.env['KOBE_TEST_FLOOD_MB'] ?? 100)
-const RUN = 'kobe node maintain --yes --settle-time 0s'
+const RUN = 'kobe node maintain --yes --settle-time 0s --soak 0s'
 
 async function expectFloodSurvived(
   world: MaintainWorld,

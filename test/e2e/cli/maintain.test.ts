@@ -485,15 +485,13 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     const blocks = commandsOutside('docs/guides/patch-nodes.md', 'Recover from a bad patch')
     world.write('checks/p99-below', '#!/bin/sh\n[ "$*" = "300ms service=shop" ]')
     const inReadme = 'kobe node maintain --context prod -- ansible-playbook -i hosts.ini patch.yml --limit {node}'
-    await expectFinished(world, world.shell(inReadme.replace('maintain', 'maintain --yes --settle-time 0s')))
+    await expectFinished(world, world.shell(inReadme.replace('maintain', 'maintain --yes --settle-time 0s --soak 0s')))
     for (const block of blocks) {
       const line = block.lines.join('\n')
       const fails = block.output?.includes('kobe: the run has failed') === true
       world.script('worker-2', fails ? 'exit 1' : '')
       world.write('ran', '')
-      const run = world.shell(
-        line.replace('maintain', '$& --yes --settle-time 0s').replace('--healthy-if', '--soak 1s $&'),
-      )
+      const run = world.shell(line.replace('maintain', '$& --yes --settle-time 0s --soak 1s'))
       if (line.includes('--reboots')) for (const node of WORKERS) await run.runsFor(node).then(() => world.reboot(node))
       const output = await expectEnd(run, fails ? 9 : 0)
       expectPrinted(block, output.replace(world.host.url, 'https://prod.example.com:6443'))

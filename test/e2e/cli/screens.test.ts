@@ -64,7 +64,7 @@ test('help', (context) => compare(context, kobe('--help'), 'Global options', 0))
 
 describe('kobe node maintain', { timeout: 300_000 }, () => {
   const maintain = (world: MaintainWorld, flags = '') =>
-    world.shell(onTerminal(`kobe node maintain --yes --settle-time 0s ${flags} -- ./patch.sh {node}`))
+    world.shell(onTerminal(`kobe node maintain --yes --settle-time 0s --soak 0s ${flags} -- ./patch.sh {node}`))
   const pinned = { nodeSelector: { 'kubernetes.io/hostname': 'worker-1' } }
 
   async function closeBudget({ client }: MaintainWorld): Promise<void> {

@@ -87,7 +87,7 @@ test.runIf(needs('git-history')).each(['86295422', 'de236b8d', 'a5922175'])(
     const world = cleanup.use(await startMaintainWorld(join(ROOT, 'bin', 'kobe.js')))
     world.script('worker-2', 'exit 1')
     await expectEnd(
-      world.shell(`${NODE} ${release.root}/bin/kobe.js node maintain --yes --settle-time 0s -- ./patch.sh`),
+      world.shell(`${NODE} ${release.root}/bin/kobe.js node maintain --yes --settle-time 0s --soak 0s -- ./patch.sh`),
       9,
     )
     world.script('worker-2', '')

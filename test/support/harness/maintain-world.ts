@@ -86,7 +86,10 @@ export function createMaintainer(cli: string, kubeconfig: string) {
   return {
     ...{ dir, config, write, read, ran, shell },
     maintain: (flags = '', variables: Record<string, string> = {}) =>
-      shell(`kobe node maintain --yes --settle-time 0s ${flags} -- ./patch.sh {node} at={address}`, variables),
+      shell(
+        `kobe node maintain --yes --settle-time 0s --soak 0s ${flags} -- ./patch.sh {node} at={address}`,
+        variables,
+      ),
     abort: () => shell('kobe node maintain --abort --yes').ended,
     script: (node: string, code: string) => write(`${node}.sh`, code),
     release: (node: string) => write(`${node}.go`, ''),

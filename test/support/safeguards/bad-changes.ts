@@ -115,6 +115,7 @@ export const BAD_CHANGES = {
   },
   'pods crash within the default soak': {
     apps: [WEB],
+    settings: { soak: 'default' },
     begin: onTargets({ 'crash-after': '25s' }),
     expects: failsTrial,
   },

@@ -68,6 +68,7 @@ export interface Workload extends App {
 
 export interface Settings {
   readonly nodeTimeout?: string
+  /** `default` leaves it unset. Without a value, it is short where nodes return, and the default elsewhere. */
   readonly soak?: string
   readonly drainTimeout?: string
   readonly jobTimeout?: string

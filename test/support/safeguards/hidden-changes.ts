@@ -75,6 +75,7 @@ export const HIDDEN_CHANGES = {
   'a consumer crashes soon after its start': {
     chosen: 4,
     apps: [deployment('web', 3, { homes: [1, 2, 3] }), deployment('queue', 3, { homes: [4, 4, 4], isUnserved: true })],
+    settings: { soak: 'default' },
     begin(cell) {
       let affected = 0
       cell.onPodOnTarget((pod) => {
@@ -89,7 +90,7 @@ export const HIDDEN_CHANGES = {
     chosen: 3,
     apps: [WEB, daemonSet('agent')],
     // The node has to become suspect long before this time is over.
-    settings: { nodeTimeout: '1h' },
+    settings: { soak: 'default', nodeTimeout: '1h' },
     begin: crashesAgent,
     // Nothing changes on a staying node, so its DaemonSet pod goes on running.
     expects: (way) =>

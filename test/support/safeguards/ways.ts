@@ -2,6 +2,7 @@
 
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../../src/base/omit-undefined.ts'
 import type { RunOptions } from '../../../src/core/maintain/record.ts'
 import type { RolloutPlan } from '../../../src/core/nodes/state/cluster-insight.ts'
 import { applyMergePatch } from '../../../src/embedded-kubernetes/control-plane/patch/merge-patch.ts'
@@ -34,12 +35,17 @@ function selectorOf(cell: Cell, { namesNodes }: Hazard) {
   return { matchLabels: CHOSEN }
 }
 
+/** Each second of a soak costs processor time. */
+function soakOf({ settings }: Hazard, { fate }: Traits): string | undefined {
+  const { soak = fate === 'returns' ? '2s' : 'default' } = settings ?? {}
+  return soak === 'default' ? undefined : soak
+}
+
 const deadlineOf = ({ clock, taken }: Cell): number => clock.now() + MAX_NODE_MS * Math.max(2, taken.length)
 
 function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: Hazard, scalingGroups: boolean) {
   const {
     nodeTimeout = NODE_TIMEOUT,
-    soak,
     drainTimeout,
     jobTimeout,
     loadBalancerDelay,
@@ -62,7 +68,7 @@ function configure({ api, commands }: MessyWorld, { check, way }: Cell, hazard: 
       makeRoom: makeRoom ? {} : null,
       waitCompleted: jobTimeout ? { timeout: jobTimeout } : null,
     },
-    pace: { soakTime: soak ?? null },
+    pace: { soakTime: soakOf(hazard, way) ?? null },
     healthChecks: check ? [{ name: 'signal', type: 'command', role: check.role }] : [],
   }
   commands.answer = async () => (check?.passes() ? undefined : 'it exited with 1')
@@ -122,7 +128,12 @@ const byCommandLine =
     const isKilled = killSwitch(cell, hazard)
     const run: VirtualRun = {
       selector: selectorOf(cell, hazard),
-      options: { nodeTimeout, ...settings, ...(retirement && { retirement }) },
+      options: omitUndefined<Partial<RunOptions>>({
+        nodeTimeout,
+        ...settings,
+        soak: soakOf(hazard, cell.way),
+        ...(retirement && { retirement }),
+      }),
       checks: check ? [{ name: 'signal', role: check.role, command: ['signal'] }] : [],
       answer: async () => (check?.passes() ? 0 : 1),
       async command(node) {

@@ -50,10 +50,10 @@ function leftoversOf({ request }: Session, record: RunRecord | undefined, nodes:
   }
   if (request.verb === 'retire')
     return { ...ofPods, unverified: [], ...nodesToGiveBack(request.selection.selector, record, nodes) }
-  const unverified = (operation?.watched ?? unverifiedNodes)
-    .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)))
-    .map(({ name }) => name)
   const suspects = nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
+  const unverified = (operation?.watched ?? unverifiedNodes)
+    .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)) && !suspects.includes(name))
+    .map(({ name }) => name)
   const changed = [...((suspects.length > 0 && record?.commands) || [])].filter(([, command]) => isFinished(command))
   const sameChange = changed.map(([name]) => name).filter((name) => !suspects.includes(name))
   return { ...ofPods, unverified, ...(sameChange.length > 0 && { sameChange }) }
@@ -125,12 +125,22 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned, ...leftovers }, () => {
     for (const line of describeAbort(session, hasRun, leftovers)) output.line(line)
     printCordoned(context, cordoned)
-    if (cordoned.length > 0)
-      output.line(
-        'Check each of these nodes, and then run `kubectl uncordon` for it. An autoscaler may now remove them.',
-      )
+    for (const line of adviceFor(session, cordoned, nodes)) output.line(line)
   })
   return EXIT.ok
+}
+
+function adviceFor({ request }: Session, cordoned: readonly { node: string }[], nodes: readonly Node[]): string[] {
+  const { suspects = [], others = [] } = Object.groupBy(
+    cordoned.map(({ node }) => node),
+    (name) => (nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)) ? 'suspects' : 'others'),
+  )
+  const next = request.verb === 'maintain' ? ', or until a new run has repaired it. That run takes it first' : ''
+  return [
+    others.length > 0 &&
+      `Check ${named(others)}, and then run \`kubectl uncordon\` for each. An autoscaler may now remove them.`,
+    ...suspects.map((name) => `${name} stays suspect until you uncordon it${next}.`),
+  ].filter((line) => line !== false)
 }
 
 const questionOf = ({ cluster }: Session, { givenBack = [] }: Leftovers): string =>

@@ -139,7 +139,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     flags: '--retry-changed',
     description: 'with --resume: run the command again for every node that has had it, before the remaining nodes',
   },
-  repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
+  repeated('--assume-done <node>', "with --resume, or for a suspect node: count this node's command as a success"),
   repeated('--skip <node>', 'leave this worker out, whatever its state; also with --resume'),
   {
     flags: '--max-failed <nodes>',

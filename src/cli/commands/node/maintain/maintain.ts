@@ -38,6 +38,7 @@ import { type ClusterChoice, clusterChoice } from '../kubeconfig-options.ts'
 import { abortRun } from './abort.ts'
 import { askOnlyIf, requirePlaysFor, warnOfShellSyntax } from './ask-nodes.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from './complete-plan.ts'
+import { refuseEarlierSuspects } from './earlier-suspects.ts'
 import { endRun } from './end-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
@@ -225,6 +226,7 @@ async function makePlan(run: Session & Pick<Run, 'runner' | 'store'>, nodes: rea
     renew: isNextNight ? () => newIdentity(request, store.record.options) : undefined,
     signal: context.signal,
   })
+  if (choice.plan.refused === undefined) refuseEarlierSuspects(request, store.record, nodes)
   if (choice.isRenewed && isText(context))
     context.output.line('Starting anew with the nodes that need work now, and with those that are unfinished.')
   const plan = completePlan({ plan: choice.plan, request, record: store.record, nodes })

@@ -26,6 +26,7 @@ import { sameStatus } from '../../../../core/status-equality.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
 import { EXIT, UserError, usageError } from '../../../user-error.ts'
+import { acceptedSuspects } from './earlier-suspects.ts'
 import { RUN_DEFAULTS } from './maintain-options.ts'
 import type { MaintainRequest } from './request.ts'
 import { chooseNodes, refuseGrownPool, refuseSuspects, withStoredRetirement } from './retirement.ts'
@@ -141,7 +142,7 @@ export function newRecord(request: MaintainRequest, stored: StoredRun | undefine
     ...newIdentity(request, { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) }),
     selection,
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
-    commands: new Map(),
+    commands: acceptedSuspects(request, nodes),
   })
   return withCommandOf(request, record, nodes)
 }

@@ -74,7 +74,12 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
   const isRefused = (name: string): boolean => flagOf(name) in REFUSED_OPTIONS && !(retires && name === 'discardVolume')
   const refused = given((Object.keys(options) as OptionName[]).filter(isRefused))
   if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
-  const decision = given(['retry', 'retryChanged', 'assumeDone', 'withoutChecks'])
+  const decision = given([
+    'retry',
+    'retryChanged',
+    'withoutChecks',
+    ...(retires || options.abort ? (['assumeDone'] as const) : []),
+  ])
   if (decision && !options.resume) throw usageError(`${decision} needs --resume`, 'add that option')
   const besideAbort =
     given([

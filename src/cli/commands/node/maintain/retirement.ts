@@ -79,7 +79,9 @@ export function howToReplaceSuspects(suspects: readonly string[], { options }: R
 }
 
 export function refuseSuspects(record: RunRecord, nodes: readonly Node[]): void {
-  const suspects = namesOf(nodes.filter(isSuspectOfRun)).filter((name) => !isSkipped(record, name))
+  const suspects = namesOf(nodes.filter((node) => isSuspectOfRun(node) && !isChosenNode(record, node))).filter(
+    (name) => !isSkipped(record, name),
+  )
   if (suspects.length > 0)
     throw refusal(
       `moved pods have failed on ${named(suspects)}`,

@@ -1,0 +1,39 @@
+/** Keeps a run of `kobe node maintain` from spreading a change past a node that an earlier, aborted run has left as suspect. */
+
+import type { Node } from '../../../../api/builtin/node.ts'
+import { assumedDone, isChosen, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { isSkipped, type RunRecord } from '../../../../core/maintain/record.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
+import { usageError } from '../../../user-error.ts'
+import type { MaintainRequest } from './request.ts'
+import { refusal } from './session.ts'
+import { OR_SKIP, skipLine } from './way-out.ts'
+
+/** Returns the commands with which a new run begins: those of the suspect nodes that the user has repaired by hand. */
+export function acceptedSuspects({ assumeDone }: MaintainRequest, nodes: readonly Node[]): RunRecord['commands'] {
+  const entries = assumeDone.map((name) => {
+    const node = nodes.find((one) => one.metadata.name === name && isSuspectOfRun(one))
+    if (node === undefined)
+      throw usageError(`--assume-done needs --resume, because ${name} is not suspect`, 'add that option')
+    return [name, assumedDone(node, Date.now())] as const
+  })
+  return new Map(entries)
+}
+
+/** Throws unless the run takes each such node first, or skips it. Nobody attends a scheduled run, so it takes none. */
+export function refuseEarlierSuspects(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
+  const isTaken = (name: string): boolean =>
+    isChosen(record, name) && (!request.isScheduled || request.retry.includes(name))
+  const suspects = nodes
+    .filter(isSuspectOfRun)
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => !record.commands.has(name) && !isSkipped(record, name) && !isTaken(name))
+  if (suspects.length === 0 || record.options.retirement || record.options.drill) return
+  const options = suspects.map((name) => `--node ${name}`).join(' ')
+  throw refusal(
+    `an earlier run has probably broken ${named(suspects)}`,
+    'the same command would probably break the next node too',
+    `run a corrected command with ${options} and without --scheduled, or repair and uncordon ${named(suspects)}${OR_SKIP}`,
+    skipLine(request, suspects, false),
+  )
+}

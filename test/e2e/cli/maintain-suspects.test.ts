@@ -1,0 +1,56 @@
+/** What `kobe node maintain` does about a node that an aborted run has left as suspect. */
+import { beforeAll, describe, expect, test } from 'vitest'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { expectEnd, expectFinished, installCli, startMaintainWorld } from '../../support/harness/maintain-world.ts'
+import { WORKERS } from '../../support/harness/services-world.ts'
+
+let cli: string
+beforeAll(async () => {
+  const installed = await installCli()
+  cli = installed.cli
+  return installed[Symbol.dispose]
+}, 300_000)
+
+/** The first patch of worker-2 takes its GPUs away, and that run is aborted. */
+async function startAfterAbort() {
+  const world = await startMaintainWorld(cli)
+  const offer = (name: string, count: number) =>
+    world.client.patch(
+      NODES,
+      { name },
+      { type: 'merge', body: { status: { allocatable: { 'nvidia.com/gpu': `${count}` } } } },
+      { subresource: 'status' },
+    )
+  for (const node of WORKERS) await offer(node, 4)
+  world.script('worker-2', 'hold')
+  const run = world.maintain('--node worker-2 --node-timeout 15s')
+  await run.runsFor('worker-2')
+  await offer('worker-2', 0)
+  world.release('worker-2')
+  await expectEnd(run, 9, 'Suspect: worker-2.')
+  await expectEnd({ ended: world.abort() }, 0, 'worker-2 stays suspect until you uncordon it')
+  world.write('ran', '')
+  return { ...world, offer }
+}
+
+describe.concurrent('after an abort', { timeout: 400_000 }, () => {
+  test('a new run must take or skip the suspect node, and compares it with its state before the first patch', async () => {
+    await using world = await startAfterAbort()
+    const refused = 'an earlier run has probably broken worker-2'
+    await expectEnd(world.maintain('--scheduled'), 11, refused)
+    await expectEnd(world.maintain('--node worker-1'), 11, refused, '--skip worker-2')
+    await expectEnd(world.maintain('--node worker-1 --skip worker-2'), 0)
+    expect([world.ran(), await world.cordoned()]).toEqual([['worker-1'], ['worker-2']])
+
+    const cause = 'worker-2 offers 0 nvidia.com/gpu instead of 4'
+    await expectEnd(world.maintain("--only-if 'test {node} != worker-2' --node-timeout 15s"), 9, cause)
+    expect([world.ran(), await world.cordoned()]).toEqual([['worker-1', 'worker-2'], ['worker-2']])
+  })
+
+  test('--assume-done accepts a node that was repaired by hand', async () => {
+    await using world = await startAfterAbort()
+    await expectEnd(world.maintain('--assume-done worker-1'), 2, 'worker-1 is not suspect')
+    await world.offer('worker-2', 4)
+    await expectFinished(world, world.maintain('--assume-done worker-2'), ['worker-1', 'worker-3'])
+  })
+})
