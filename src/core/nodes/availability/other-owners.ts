@@ -1,7 +1,7 @@
-/** Finds the pods that serve traffic under a kind of controller that Kobe does not know, such as a custom resource. */
+/** Finds the workloads under a kind of controller that Kobe does not know, such as a custom resource. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import { controllerOf, type OwnerReference } from '../../../api/resource.ts'
+import { controllerOf, isDeleting, type OwnerReference } from '../../../api/resource.ts'
 import { belongsToNode, podFilter } from '../../drain/pod.ts'
 import { servicesOf } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
@@ -18,12 +18,24 @@ export function hasOtherOwner(pod: TrimmedPod): boolean {
 
 export const podsOfOtherOwners = podFilter(hasOtherOwner)
 
+const isLongRunning = (pod: TrimmedPod): boolean =>
+  hasOtherOwner(pod) && (pod.spec?.restartPolicy ?? 'Always') === 'Always'
+
 /**
  * Returns true if the pod is long-running, is selected by a Service, and has an unknown kind of controller, such as a
  * database operator. This leaves out pods such as CI runners.
  */
 export const servesForOtherOwner = (pod: TrimmedPod, services: SchedulingFacts['services']): boolean =>
-  hasOtherOwner(pod) && (pod.spec?.restartPolicy ?? 'Always') === 'Always' && servicesOf(pod, services).length > 0
+  isLongRunning(pod) && servicesOf(pod, services).length > 0
+
+/** Returns a pod that makes these pods of one controller a workload: one that serves, or one of several long-running replicas. */
+export function sampleOfWorkload(
+  pods: readonly TrimmedPod[],
+  services: SchedulingFacts['services'],
+): TrimmedPod | undefined {
+  const replicas = pods.filter((pod) => isLongRunning(pod) && !isDeleting(pod))
+  return replicas.length > 1 ? replicas[0] : pods.find((pod) => servesForOtherOwner(pod, services))
+}
 
 export const servingKinds = (pods: readonly TrimmedPod[], services: SchedulingFacts['services']): OwnerKind[] =>
   podsOfOtherOwners(pods)

@@ -1,4 +1,4 @@
-/** Groups pods into workloads: Deployments, StatefulSets, ReplicaSets, and any other controller whose pods serve a Service. */
+/** Groups pods into workloads: Deployments, StatefulSets, ReplicaSets, and any other controller whose pods serve a Service or are replicated. */
 
 import type { Deployment, ReplicaSet, StatefulSet } from '../../../api/builtin/apps.ts'
 import type { Service } from '../../../api/builtin/core.ts'
@@ -24,7 +24,7 @@ import { isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { awaitsReplacement } from '../state/surge.ts'
-import { kindKey, podsOfOtherOwners, servesForOtherOwner } from './other-owners.ts'
+import { kindKey, podsOfOtherOwners, sampleOfWorkload } from './other-owners.ts'
 import { isUnready } from './pod-health.ts'
 
 export type Workload = {
@@ -103,7 +103,7 @@ const otherWorkload = memoizePair((facts: RunFacts, uid: string): Workload | und
   const pods = podsOfController(facts, uid)
   const record: Partial<WorkloadRecord> | undefined =
     workloadRecords(facts.lock).get(uid) ?? facts.observed.cluster.status?.damage?.find((one) => one.uid === uid)
-  const owner = record?.owner ?? ownerOf(pods.find((pod) => servesForOtherOwner(pod, services)))
+  const owner = record?.owner ?? ownerOf(sampleOfWorkload(pods, services))
   if (owner === undefined) return undefined
   const all = owners?.get(kindKey(owner))
   const object = all?.get(uid)
