@@ -10,6 +10,38 @@ const REMOVAL = 'run/before-removal'
 const DAEMONS = 'run/stop-daemons'
 
 export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
+  ...breaking('N45', [
+    [
+      'a changed node may lack its GPUs',
+      'availability/proof/watched-nodes',
+      ' + missingResources(facts, watched).length',
+      '',
+      'idle GPUs vanish under maintain',
+    ],
+    [
+      'a new node may lack its GPUs',
+      'state/in-service',
+      'lost.length === 0 ?',
+      'true ?',
+      'idle GPUs vanish under rotate',
+    ],
+  ]),
+  ...breaking('N46', [
+    [
+      'only served workloads are tried',
+      'availability/proof/untried',
+      'workload.wanted > 1 ||',
+      '',
+      'a consumer crashes soon after its start under rollout',
+    ],
+    [
+      'a failing DaemonSet waits for the timeout',
+      'availability/proof/failing-daemons',
+      'hasLasted(lost) ||',
+      '',
+      'a daemon crashes soon after its start under maintain',
+    ],
+  ]),
   ...breaking('N37', [
     [
       'a new node is no target',
@@ -26,18 +58,18 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
       'pods crash within the set soak under scale',
     ],
     [
-      'a machine goes after the short soak of a restart',
+      'the default soak is short',
       'availability/proof/proof',
-      "facts.profile.fate === 'Returns' ?",
-      'true ?',
-      'pods crash within the default soak under rotate',
+      'DEFAULT_SOAK_MS = 30_000',
+      'DEFAULT_SOAK_MS = 3_000',
+      'pods crash within the default soak under maintain',
     ],
     [
       'a rotation keeps its drained node from the pods',
       'run/interruptions',
       "row(targetIsSuspect, 'Withdraw', 'Withdraw', 'Withdraw',",
       "row(targetIsSuspect, 'Withdraw', 'Withdraw', 'Ignore',",
-      'pods fail the service check under rotate',
+      'a daemon crashes soon after its start under rotate',
     ],
     [
       'a start-first pod does not wait for the trial',

@@ -38,7 +38,13 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       'Math.max(0,',
       'nodes-web-budget',
     ],
-    ['a scale-down is a loss', HEALTH, 'Math.min(before, workload.wanted) -', 'before -', 'nodes-web-shrunk'],
+    [
+      'a scale-down is a loss',
+      HEALTH,
+      'Math.min(before, workload.wanted - writtenOff.length) -',
+      'before -',
+      'nodes-web-shrunk',
+    ],
     ['a refusal is not named', HEALTH, 'if (refusal !== undefined)', 'if (false)', 'rotation-web-refused'],
   ]),
   ...breaking('N15', [
