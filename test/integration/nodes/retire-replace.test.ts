@@ -85,7 +85,7 @@ test.each([
   }),
 )
 
-test('a new node whose DaemonSet pod fails is named as open to pods, until somebody cordons it', () =>
+test('a new node whose DaemonSet pod stays unready becomes suspect, and holds a resume', () =>
   inRetireWorld([WEB, AGENT], async (world) => {
     world.api.listeners.push(({ object: { kind, metadata, spec } }) => {
       const isNewAgent = kind === 'Pod' && metadata.labels?.app === 'agent' && spec.nodeName === 'new-1'
@@ -94,13 +94,10 @@ test('a new node whose DaemonSet pod fails is named as open to pods, until someb
       queueMicrotask(() => world.api.patch(PODS, metadata, { metadata: { annotations } }))
     })
     const { message } = await world.retire({ replaces: true, command: scalingGroup(world) })
-    expect(message).toContain('DaemonSet default/agent is not Ready on the new node new-1')
-    expect(message).toMatch(/Needs attention: new-1: it takes pods .*`kubectl cordon new-1`/)
-    expect([retired(world), world.cordoned()]).toEqual([['worker-1'], []])
-    world.api.patch(NODES, { name: 'new-1' }, { spec: { unschedulable: true } })
+    expect(message).toMatch(/^Suspect: new-1\..*DaemonSet default\/agent is not Ready on new-1/)
+    expect([retired(world), world.cordoned()]).toEqual([['worker-1'], ['new-1']])
     const resumed = await world.retire({ replaces: true, command: scalingGroup(world) })
     expect([resumed.phase, retired(world)]).toEqual(['Failed', ['worker-1']])
-    expect(resumed.message).not.toContain('it takes pods')
   }))
 
 test('without a replacement the run stops, and each resume waits again', () =>

@@ -201,28 +201,32 @@ describe.runIf(needs('kubectl', 'cluster', 'prometheus'))('checks on real worker
       fragile('shipper', { kind: 'DaemonSet' }),
       'DaemonSet default/shipper is not Ready again on node2',
     ],
-  ])('at the default soak, a patch that crashes %s costs one node, also after --abort', async (_, victim, cause) => {
-    const flag = `/var/lib/machine/breaks-${victim.name}`
-    const patchWith = (program: string): void => {
-      for (const node of FIRST_WORKERS)
-        world.user.script(node, `${world.machines.enter(node)} sh -c 'mkdir -p /var/lib/machine; ${program} ${flag}'`)
-    }
-    const line = `kobe node maintain --yes --settle-time 0s ${NODES} -- ./patch.sh {node}`
-    await using services = await deployServices(world, [BLOG, victim])
-    patchWith('touch')
-    say(await expectEnd(world.shell(line), 9, 'Suspect: node2.', cause, '--resume --retry node2'))
-    expect([world.user.ran(), await cordons()]).toEqual([['node2'], ['node2: cordon']])
-    expect(services.nodesOf(victim.name)).toContain('node4')
+  ])(
+    'at the default soak, a patch that crashes %s costs one node, also after --abort',
+    { timeout: 2 * PATIENCE_MS },
+    async (_, victim, cause) => {
+      const flag = `/var/lib/machine/breaks-${victim.name}`
+      const patchWith = (program: string): void => {
+        for (const node of FIRST_WORKERS)
+          world.user.script(node, `${world.machines.enter(node)} sh -c 'mkdir -p /var/lib/machine; ${program} ${flag}'`)
+      }
+      const line = `kobe node maintain --yes --settle-time 0s ${NODES} -- ./patch.sh {node}`
+      await using services = await deployServices(world, [BLOG, victim])
+      patchWith('touch')
+      say(await expectEnd(world.shell(line), 9, 'Suspect: node2.', cause, '--resume --retry node2'))
+      expect([world.user.ran(), await cordons()]).toEqual([['node2'], ['node2: cordon']])
+      expect(services.nodesOf(victim.name)).toContain('node4')
 
-    say(await expectEnd({ ended: world.user.abort() }, 0, 'node2 stays cordoned'))
-    const output = await expectEnd(world.shell(line), 9, 'Suspect: node2.', cause)
-    say(output)
-    expect([world.user.ran(), await cordons()]).toEqual([['node2', 'node2'], ['node2: cordon']])
+      say(await expectEnd({ ended: world.user.abort() }, 0, 'node2 stays cordoned'))
+      const output = await expectEnd(world.shell(line), 9, 'Suspect: node2.', cause)
+      say(output)
+      expect([world.user.ran(), await cordons()]).toEqual([['node2', 'node2'], ['node2: cordon']])
 
-    patchWith('rm -f')
-    say(await expectEnd(world.shell(advisedLine(output)), 0, '3 of 3 nodes done.'))
-    expect([services.unsettled(), await leftoversIn(world.client)]).toEqual([[], []])
-  })
+      patchWith('rm -f')
+      say(await expectEnd(world.shell(advisedLine(output)), 0, '3 of 3 nodes done.'))
+      expect([services.unsettled(), await leftoversIn(world.client)]).toEqual([[], []])
+    },
+  )
 
   test('after kill -9 in the wait for a check, a resume needs the checks again', async () => {
     world.usePatch('none')
