@@ -255,13 +255,14 @@ test('a dead worker goes last with CountInGroup, and the failure names that sett
     expect((await world.operate()).undone.filter((name) => name !== 'worker-1')).toEqual([])
   }))
 
-test('a node whose DaemonSet does not come back stays out of the load balancers until it does', () =>
+test('beside a DaemonSet that fails everywhere, a restarted node stays out of the load balancers until its pod is back', () =>
   impatiently(restartOf({ apps: [{ name: 'agent', kind: 'DaemonSet', replicas: 0 }] }), async (world) => {
     const { api, clock } = world
     const node = (): Stored => api.get(NODES, { name: 'worker-1' })
-    const { metadata } = api.all(PODS).find(({ spec }) => spec.nodeName === 'worker-1')
-    const breakDaemon = (value: string | null): Stored =>
-      api.patch(PODS, metadata, { metadata: { annotations: { [POD_ANNOTATIONS.neverReady]: value } } })
+    const breakDaemon = (value: string | null): void => {
+      for (const { metadata } of api.all(PODS))
+        api.patch(PODS, metadata, { metadata: { annotations: { [POD_ANNOTATIONS.neverReady]: value } } })
+    }
     clock.setTimer(10_000, () => breakDaemon('true'))
     await world.operate()
     await clock.advance(MINUTE_MS)

@@ -7,7 +7,13 @@ import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { problemOfDaemons } from '../availability/daemons.ts'
 import { brokenDaemons } from '../availability/proof/failing-daemons.ts'
-import { closedNodes, closedProblem, openNodeChecks, returnedNodes } from '../availability/proof/watched-nodes.ts'
+import {
+  closedNodes,
+  closedProblem,
+  describeIfClosed,
+  openNodeChecks,
+  returnedNodes,
+} from '../availability/proof/watched-nodes.ts'
 import { isFailing } from '../state/checks.ts'
 import { isThroughCloudStack } from '../state/operation.ts'
 import { deadlineOf, type RunFacts } from '../state/run-facts.ts'
@@ -20,7 +26,7 @@ type Ending = Pick<Outcome, 'reason' | 'message'> | undefined
 
 interface Fault {
   readonly nodes: readonly { readonly name: string }[]
-  readonly cause: string
+  readonly causes: readonly string[]
 }
 
 const isBatchOverdue = (facts: RunFacts): boolean => facts.batch !== undefined && facts.now >= deadlineOf(facts)
@@ -28,13 +34,13 @@ const isBatchOverdue = (facts: RunFacts): boolean => facts.batch !== undefined &
 function failedChecks(facts: RunFacts, ending: Ending): Fault | undefined {
   if (ending?.reason !== NodeReason.NodeCheckFailing) return undefined
   const nodes = returnedNodes(facts).filter((one) => openNodeChecks(facts, one).some(({ result }) => isFailing(result)))
-  return { nodes, cause: ending.message }
+  return { nodes, causes: [ending.message] }
 }
 
 function closed(facts: RunFacts, ending: Ending): Fault | undefined {
   const givesUp = ending?.reason === NodeReason.NodeTakesNoPods || ending?.reason === NodeReason.NodeLacksResources
   const problem = givesUp || isBatchOverdue(facts) ? closedProblem(facts) : undefined
-  return problem && { nodes: closedNodes(facts), cause: problem.message }
+  return problem && { nodes: closedNodes(facts), causes: [problem.message] }
 }
 
 /** CloudStack's callers expect every node of a failed operation to be uncordoned, so there the node only stays out of the load balancers. */
@@ -45,7 +51,19 @@ function failedDaemons(facts: RunFacts, ending: Ending): Fault | undefined {
     facts.entries.has(node) ? facts.now >= deadlineOf(facts, node) : givesUp || isBatchOverdue(facts)
   const broken = brokenDaemons(facts, PATIENCE_MS, isOverdue)
   const problem = problemOfDaemons(facts, broken)
-  return problem && { nodes: broken.map(({ node }) => node), cause: problem.message }
+  const nodes = broken.map(({ node }) => node)
+  return (
+    problem && {
+      nodes,
+      causes: [
+        ...describeIfClosed(
+          facts,
+          nodes.map(({ name }) => name),
+        ),
+        problem.message,
+      ],
+    }
+  )
 }
 
 export function suspectForOwnFault(facts: RunFacts, ending: Ending): Step | undefined {
@@ -55,7 +73,7 @@ export function suspectForOwnFault(facts: RunFacts, ending: Ending): Step | unde
     raisedBy: 'Node',
     nodes: unique(faults.flatMap(({ nodes }) => nodes.map(({ name }) => name))),
     controllers: [],
-    cause: truncate(faults.map(({ cause }) => cause).join('; ')),
+    cause: truncate([...new Set(faults.flatMap(({ causes }) => causes))].join('; ')),
     culprit: 'Nodes',
     concluded: true,
   })

@@ -97,11 +97,19 @@ export const closedProblem = (facts: RunFacts): Problem | undefined => problemOf
 
 /** Describes the new taints and conditions of the nodes that have failed after their change, because those may be the cause. */
 export function describeClosedFailures(facts: RunFacts): string[] {
-  const failed = watchedIn(facts.lock, facts.observed.cluster).filter((one) => {
-    const { failed, stopRequestedAt, upgrade } = facts.entries.get(one.name) ?? {}
-    return failed && (stopRequestedAt ?? upgrade) && isClosed(facts, one)
-  })
-  return [problemOfClosed(facts, failed)?.message ?? []].flat()
+  const failed = (facts.batch?.nodes ?? []).filter((one) => one.failed && (one.stopRequestedAt ?? one.upgrade))
+  return describeIfClosed(
+    facts,
+    failed.map(({ name }) => name),
+  )
+}
+
+/** Describes how these nodes are closed, if they are. That may be why a DaemonSet has no pod there. */
+export function describeIfClosed(facts: RunFacts, names: readonly string[]): string[] {
+  const closed = watchedIn(facts.lock, facts.observed.cluster).filter(
+    (one) => names.includes(one.name) && isClosed(facts, one),
+  )
+  return [problemOfClosed(facts, closed)?.message ?? []].flat()
 }
 
 function problemOfClosed(facts: RunFacts, closed: readonly WatchedNode[]): Problem | undefined {
