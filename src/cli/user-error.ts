@@ -177,7 +177,7 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
   },
   maintenance_unfinished: {
     exitCode: EXIT.refused,
-    fix: 'wait for that process, or stop it with Ctrl-C; `kobe node maintain --dry-run` names it and its machine. If it is gone, use --resume or --abort',
+    fix: 'wait for that run, or stop it; with --context, `kobe node status` shows it and `kobe node cancel` stops it. If it is gone, use --resume or --abort',
   },
   frozen_by_policy: {
     exitCode: EXIT.refused,

@@ -49,6 +49,8 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
   readonly caches: ControllerCaches
   /** The name of this replica, which Events show as their reporting instance. */
   readonly identity: string
+  /** The program that Events show as their source. Default: the operator. */
+  readonly component?: string
   readonly backends: readonly Backend[]
   /** The machine providers. Default: every implemented provider. */
   readonly providers?: readonly Provider[]
@@ -74,7 +76,13 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
   const { client, caches, clock, log, identity, backends, registry = new Registry() } = options
   const { providers = createProviders({ client, clock, log }) } = options
   const recorderOf = (target: KubeClient) =>
-    createEventRecorder({ client: target, component: OPERATOR_NAME, instance: identity, clock, log })
+    createEventRecorder({
+      client: target,
+      component: options.component ?? OPERATOR_NAME,
+      instance: identity,
+      clock,
+      log,
+    })
   const recorder = recorderOf(client)
   const metrics = createOperatorMetrics(registry)
   const meter = createNodeMeter({ registry, clock, log })

@@ -118,6 +118,8 @@ export const Annotation = {
   maintenanceBootId: `${GROUP}/maintenance-boot-id`,
   /** The equivalent of `cordonedBy` for `kobe node maintain`. The key differs so that an operator treats the cordon as somebody else's. */
   maintenanceCordon: `${GROUP}/maintenance-cordon`,
+  /** A JSON value on the Lease of `kobe node maintain` and `retire`, with the freezes and the cancellation that people have requested. */
+  runRequests: `${GROUP}/run-requests`,
   /**
    * Marks a Node that `kobe node retire` has finished with. The value is a comma-separated list: `cordon` if the run
    * cordoned the node, `load-balancers` if it took the node out of the load balancers, and `command` if a command ran.

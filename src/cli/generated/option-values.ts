@@ -124,6 +124,7 @@ export interface OptionValues {
   readonly node?: readonly string[]
   readonly nodeTimeout?: string
   readonly nodes?: string
+  readonly notify?: readonly string[]
   readonly offering?: string
   readonly olderThan?: string
   readonly onlyIf?: string

@@ -78,3 +78,15 @@ export function clusterError({ context, server }: UserCluster, cause: unknown, i
     cause,
   })
 }
+
+/** Returns the name under which the cluster knows the user. It comes from a SelfSubjectReview, which needs Kubernetes 1.28 or later. */
+export async function askUser({ client, context }: UserCluster, signal: AbortSignal): Promise<string> {
+  const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
+  const answer = await client
+    .raw('POST', `/apis/${review.apiVersion}/selfsubjectreviews`, review, { signal })
+    .catch((error: unknown) => {
+      if (!isKubeError(error)) throw error
+    })
+  const user = (answer as { status?: { userInfo?: { username?: string } } } | undefined)?.status?.userInfo?.username
+  return user ?? `the user of context ${context}`
+}

@@ -8,6 +8,7 @@ import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { planNodeOperation } from '../../core/nodes/cluster/plan-node-operation.ts'
 import { operationStatus } from '../../core/nodes/run/operation-status.ts'
+import { runsCommands } from '../../core/nodes/state/command.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { note } from '../../core/nodes/state/step.ts'
@@ -71,7 +72,10 @@ export function createOperationController(deps: ControllerDeps, statusIntervalMs
     if (execution === undefined) return { requeueAfterMs: AT_ONCE_MS }
     const { plan, nextInMs } = execution
     const newNotes = notes.publish(operation, [...plan.notes, ...preview.notes])
-    recordNodeEvents({ operation, recorder: deps.recorder, session: view.session }, newNotes)
+    recordNodeEvents(
+      { operation, recorder: deps.recorder, session: view.session, isRun: runsCommands(cluster) },
+      newNotes,
+    )
     deps.meter.planned(operation, plan.status)
     const recordInMs = await deps.timelines.recorderOf(operation, deps.client).record(view.observed, plan)
     const writeInMs = await writeStatusThrottled(deps, throttle, execution)

@@ -20,7 +20,7 @@ import type { ControllerDeps } from '../deps.ts'
 import { BY_CLUSTER } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 import { getOutboxMap, parseOutbox, storeOutbox } from './outbox-store.ts'
-import { sendNotification } from './send.ts'
+import { readEndpoint, sendNotification } from './send.ts'
 
 export function createNotificationController(deps: ControllerDeps): Controller {
   const { client, log, caches } = deps
@@ -54,7 +54,12 @@ export function createNotificationController(deps: ControllerDeps): Controller {
   function deliver(cluster: ClusterRef, send: Send, attempts: Map<string, Attempt>, signal: AbortSignal): void {
     const { id } = send.notification
     attempts.set(send.receiver.name, { id })
-    sendNotification(deps, cluster, send, signal)
+    sendNotification(
+      { ...deps, endpointOf: (receiver) => readEndpoint(client, cluster, receiver) },
+      cluster,
+      send,
+      signal,
+    )
       .then((result) => {
         attempts.set(send.receiver.name, { id, result })
         controller.enqueue(keyOf(cluster.namespace, cluster.name))

@@ -16,12 +16,13 @@ import { type OutsideResponse, RequestError, request } from '../../net/request.t
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 
 export interface SendDeps {
-  readonly client: KubeClient
+  /** Returns the address and keys of a receiver. It is called for every attempt. */
+  readonly endpointOf: (receiver: Receiver) => Promise<Endpoint>
   readonly clock: Clock
   readonly proxyFor: (url: URL) => URL | undefined
 }
 
-interface Endpoint {
+export interface Endpoint {
   readonly url: URL
   readonly routingKey: string | undefined
   readonly signingKeys: readonly string[] | undefined
@@ -45,7 +46,7 @@ export async function sendNotification(
 ): Promise<SendResult> {
   const timeout = AbortSignal.timeout(TIMEOUT_SECONDS * 1000)
   try {
-    const { url, routingKey, signingKeys, ca } = await readEndpoint(deps.client, cluster, receiver)
+    const { url, routingKey, signingKeys, ca } = await deps.endpointOf(receiver)
     for (const payload of payloadsFor(receiver, cluster, notification)) {
       const body = JSON.stringify({ ...payload, routing_key: routingKey })
       const signature = signingKeys && signatureHeaders(signingKeys, notification.id, deps.clock.now(), body)
@@ -76,7 +77,7 @@ function failureOf({ status, headers }: OutsideResponse): SendResult {
 }
 
 /** Reads a receiver's URL and keys from its Secrets. They are read for every attempt, so that a corrected Secret takes effect. */
-async function readEndpoint(client: KubeClient, cluster: ClusterRef, receiver: Receiver): Promise<Endpoint> {
+export async function readEndpoint(client: KubeClient, cluster: ClusterRef, receiver: Receiver): Promise<Endpoint> {
   async function read<T>(
     ref: Receiver['urlSecretRef'],
     expected: string,
@@ -90,11 +91,7 @@ async function readEndpoint(client: KubeClient, cluster: ClusterRef, receiver: R
   const secretUrl = await read(receiver.urlSecretRef, 'an http(s) URL without user and password', parseWebUrl)
   return {
     url: secretUrl ?? new URL(receiver.url ?? PAGERDUTY_URL),
-    routingKey: await read(
-      receiver.routingKeySecretRef,
-      'a 32-character integration key',
-      (text) => /^\w{32}$/.exec(text)?.[0],
-    ),
+    routingKey: await read(receiver.routingKeySecretRef, 'a 32-character integration key', parseRoutingKey),
     signingKeys: await read(receiver.signingSecretRef, WEBHOOK_SECRET_FORMAT, parseWebhookSecret),
     ca: await read(receiver.caSecretRef, 'PEM certificates', (text) =>
       text.includes('BEGIN CERTIFICATE') ? text : undefined,
@@ -102,7 +99,9 @@ async function readEndpoint(client: KubeClient, cluster: ClusterRef, receiver: R
   }
 }
 
-function parseWebUrl(text: string): URL | undefined {
+export const parseRoutingKey = (text: string): string | undefined => /^\w{32}$/.exec(text)?.[0]
+
+export function parseWebUrl(text: string): URL | undefined {
   const url = URL.parse(text)
   return url !== null && /^https?:$/.test(url.protocol) && url.username === '' ? url : undefined
 }

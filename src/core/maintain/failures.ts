@@ -3,10 +3,11 @@
 import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { OperationLock } from '../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { hasSucceeded, mayStillRun } from './command-stage.ts'
 import { currentBootId } from './node-changes.ts'
-import { type Failure, failureOf, type RunRecord, withCommand } from './record.ts'
+import { type Failure, failureOf, isSetAside, type RunRecord, withCommand } from './record.ts'
 
 export const failuresOf = (record: RunRecord): [string, Failure][] =>
   Object.keys(record.failures ?? {}).flatMap((name) => {
@@ -76,4 +77,27 @@ export function roomForFailures(record: RunRecord, asked: readonly Node[]): numb
   const names = new Set(asked.map(({ metadata }) => metadata.name))
   const others = failuresOf(record).filter(([name, { isBlocked }]) => !isBlocked && !names.has(name))
   return Math.max(0, (record.options.maxFailed ?? 0) - others.length)
+}
+
+/** Returns the nodes that the run goes on without, by `--skip` or `--max-failed`. */
+export function setAsideNodes(record: RunRecord): { node: string; why: string }[] {
+  const down = record.operation?.result?.leftOut?.filter(({ reason }) => reason === NodeReason.SetAside) ?? []
+  const causes = new Map([
+    ...down.map(({ name, message }) => [name, message] as const),
+    ...failuresOf(record).flatMap(([name, { why }]) => (isSetAside(record, name) ? [[name, why] as const] : [])),
+    ...(record.options.skip ?? []).map((name) => [name, 'it is named with --skip'] as const),
+  ])
+  return [...causes].map(([node, why]) => ({ node, why }))
+}
+
+/** Returns the nodes that have failed in their last turn. One that only gave way to another node's failure is left out. */
+export const failedTurns = ({ operation }: RunRecord): { node: string; why: string }[] =>
+  (operation?.nodes ?? [])
+    .filter(({ step, cause }) => step === 'Failed' && cause?.reason !== NodeReason.BatchFailed)
+    .map(({ name, message = '' }) => ({ node: name, why: message }))
+
+/** Returns the nodes that keep the run from finishing until a person has looked at them. */
+export function nodesNeedingALook(record: RunRecord): { node: string; why: string }[] {
+  const all = [...failedTurns(record), ...setAsideNodes(record)]
+  return [...new Map(all.map((one) => [one.node, one])).values()]
 }

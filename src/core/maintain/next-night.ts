@@ -8,19 +8,18 @@ import type { RolloutPlan } from '../nodes/state/cluster-insight.ts'
 import { failuresOf, withFailures } from './failures.ts'
 import { type CommandRecord, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
 
-/** Returns the nodes that the plan has to leave out, that are blocked or set aside, or whose drain has failed before. */
-export function stuckNodes(record: RunRecord, { batches, leftOut }: RolloutPlan): ReadonlySet<string> {
-  const hasFailedDrain = (name: string): boolean =>
-    record.cluster?.failedNodes?.includes(name) === true && !record.commands.has(name)
-  const stuck = batches.flatMap(({ nodes, waitsFor }) =>
-    nodes.filter(
-      ({ name, findings }) =>
-        isSetAside(record, name) ||
-        hasFailedDrain(name) ||
-        (!record.commands.has(name) && (waitsFor.length > 0 || findings.some(({ blocks }) => blocks))),
-    ),
+/** Returns the nodes whose turn the plan expects to fail or to wait. */
+export const blockedNodes = ({ batches }: RolloutPlan): string[] =>
+  batches.flatMap(({ nodes, waitsFor }) =>
+    nodes.flatMap(({ name, findings }) => (waitsFor.length > 0 || findings.some(({ blocks }) => blocks) ? name : [])),
   )
-  return new Set([...stuck.map(({ name }) => name), ...leftOut.map(({ node }) => node)])
+
+/** Returns the nodes that the plan has to leave out, that are blocked or set aside, or whose drain has failed before. */
+export function stuckNodes(record: RunRecord, plan: RolloutPlan): ReadonlySet<string> {
+  const { commands, cluster, nodes = [] } = record
+  const undrained = [...blockedNodes(plan), ...(cluster?.failedNodes ?? [])].filter((name) => !commands.has(name))
+  const setAside = nodes.filter((name) => isSetAside(record, name))
+  return new Set([...undrained, ...setAside, ...plan.leftOut.map(({ node }) => node)])
 }
 
 /**
@@ -37,6 +36,7 @@ export function startedAnew(record: RunRecord, start: Pick<RunRecord, 'id' | 'st
   const next = omitUndefined<RunRecord>({
     ...start,
     selection,
+    parts: [],
     systems,
     commands: new Map(commands),
     cluster,

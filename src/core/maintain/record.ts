@@ -74,6 +74,8 @@ export interface RunOptions {
   readonly skip?: readonly string[]
   /** How many failed workers `kobe node maintain` goes on without. */
   readonly maxFailed?: number
+  /** Why the user has started the run, such as the number of a ticket. */
+  readonly reason?: string
 }
 
 /** A worker that has failed in a way that `--max-failed` applies to. */
@@ -138,6 +140,21 @@ export interface RetiredNode {
 
 export type System = Readonly<Record<'kernel' | 'osImage' | 'runtime' | 'kubelet', string>>
 
+/** One process that has worked on the run. */
+export interface RunPart {
+  readonly startedAt: string
+  /** The Kubernetes user, and the machine on which the process ran. */
+  readonly user: string
+  readonly host: string
+  readonly reason?: string
+  /** The options with which the user has set a safeguard aside, or has decided about a node. */
+  readonly overrides?: readonly string[]
+  /** The freezes and the cancellation that the process has obeyed. */
+  readonly requests?: readonly string[]
+  /** How the part has ended. It is absent while the process works, and stays so if that is killed. */
+  readonly ended?: string
+}
+
 export interface RunRecord {
   readonly id: string
   readonly startedAt: string
@@ -167,6 +184,10 @@ export interface RunRecord {
    */
   readonly packedTimeline?: string
   readonly earlierGaps?: readonly RecordedGap[]
+  /** The first and the latest parts of the run. Records of earlier releases lack the parts from before their resume. */
+  readonly parts?: readonly RunPart[]
+  /** The IDs of the freezes and of the cancellation that the running process obeys. */
+  readonly acknowledged?: readonly string[]
   /** The criteria by which the run chose its nodes. */
   readonly selection: Pick<RolloutRequest, 'selector' | 'groups' | 'restart'>
   /** The state of each command that has started, by the name of its node. */
@@ -180,6 +201,8 @@ export interface RunRecord {
    */
   readonly lastBatch?: { readonly group: string } & RunMemory
 }
+
+export const verbOf = ({ options }: RunRecord): 'maintain' | 'retire' => (options.retirement ? 'retire' : 'maintain')
 
 export function wayOfRun({ retirement, drill }: RunOptions): CommandLineWay {
   if (retirement === undefined) return drill === undefined ? 'Maintain' : `${drill}Drill`

@@ -6,6 +6,7 @@
 import type { Draft } from '../../api/resource.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../api/v1alpha1/defaults.ts'
 import type { NodeHealthCheck } from '../../api/v1alpha1/health-check.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterSpec } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -73,8 +74,14 @@ export function requestOf({
   })
 }
 
+/** The Events on the nodes quote this annotation. */
+function annotationsOf({ parts, options: { reason } }: RunRecord): Record<string, string> {
+  const user = parts?.at(-1)?.user
+  return user === undefined ? {} : { [Annotation.requestedBy]: reason === undefined ? user : `${user} (${reason})` }
+}
+
 export const renderOperation = (record: RunRecord): Draft<NodeOperation> =>
   withNodeOperationDefaults({
-    metadata: { namespace: MAINTAINED_CLUSTER.namespace, name: record.id },
+    metadata: { namespace: MAINTAINED_CLUSTER.namespace, name: record.id, annotations: annotationsOf(record) },
     spec: { type: 'Rollout', strategy: 'Restart', clusterRef: { name: MAINTAINED_CLUSTER.name }, ...requestOf(record) },
   })

@@ -53,7 +53,8 @@ export interface Attempt {
 }
 
 export interface OutboxObserved {
-  readonly cluster: ManagedCluster
+  /** It is absent for a run of the command line, which reports only its own operation. */
+  readonly cluster?: ManagedCluster
   readonly receivers: readonly Receiver[]
   readonly operations: readonly NodeOperation[]
   readonly outbox: Outbox | undefined
@@ -73,15 +74,16 @@ const HOUR_MS = 3_600_000
 
 export function planOutbox(observed: OutboxObserved, now: number): Plan<Send, Outbox> {
   const { seen, notifications: ofOperations } = findTransitions(observed.outbox?.seen, observed.operations, now)
-  const state = findStateChange(observed.outbox?.state, observed.cluster, now)
-  const blocked = findBlockedChange(observed.outbox?.blocked, observed.cluster, now)
-  const notifications = [...ofOperations, ...state.notifications, ...blocked.notifications]
+  const { cluster, outbox } = observed
+  const state = cluster && findStateChange(outbox?.state, cluster, now)
+  const blocked = cluster && findBlockedChange(outbox?.blocked, cluster, now)
+  const notifications = [...ofOperations, ...(state?.notifications ?? []), ...(blocked?.notifications ?? [])]
   const queues = observed.receivers.map((receiver) => planQueue(observed, receiver, notifications, now))
   const pending = queues.flatMap(({ status }) => status)
   return omitUndefined({
     actions: queues.flatMap(({ actions }) => actions),
     notes: queues.flatMap(({ notes }) => notes),
-    status: omitUndefined<Outbox>({ seen, state: state.seen, blocked: blocked.seen, pending }),
+    status: omitUndefined<Outbox>({ seen, state: state?.seen, blocked: blocked?.seen, pending }),
     requeueAfterMs: requeueAt(
       now,
       pending.map(({ dueAt }) => dueAt),
@@ -102,7 +104,7 @@ function planQueue(
   )
   const added = notifications
     .filter(({ event }) => subscribes(receiver, event))
-    .filter((one) => !resolvesTooEarly(receiver, one, cluster.status?.failedNodes !== undefined))
+    .filter((one) => !resolvesTooEarly(receiver, one, cluster?.status?.failedNodes !== undefined))
     .map((notification) => ({ receiver: receiver.name, notification, failures: 0, queuedAt: now, dueAt: now }))
   const all: Delivery[] = [...settled.flatMap(({ kept }) => kept ?? []), ...added]
   const queue = all.slice(-MAX_PENDING_PER_RECEIVER)

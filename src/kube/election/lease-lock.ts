@@ -58,6 +58,11 @@ export class LeaseLock {
     return Math.max(0, renewDeadlineMs - past)
   }
 
+  /** Returns the Lease as it was last read or written. */
+  lease(): CoordinationLease | undefined {
+    return this.#record
+  }
+
   /** Returns the identity of the holder that was last seen, or an empty string if there is none. */
   holder(): string {
     return this.#record?.spec?.holderIdentity ?? ''

@@ -1,20 +1,20 @@
 /** Runs the operator's NodeOperation controller for one run of `kobe node maintain` or `kobe node retire`. */
 
-import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
-import type { AsyncCheck } from '../../controllers/cluster/health/check.ts'
 import { createClusterInsight } from '../../controllers/cluster/insight.ts'
 import type { ClusterSession } from '../../controllers/cluster/sessions.ts'
 import type { ControllerDeps } from '../../controllers/deps.ts'
 import { createOperationController } from '../../controllers/node-operation/controller.ts'
-import { describeEnding, type RunCheck, renderCheck } from '../../core/maintain/checks.ts'
+import { renderCheck } from '../../core/maintain/checks.ts'
 import { withFinishedNodes } from '../../core/maintain/command-stage.ts'
 import { needsCopy, withStatuses } from '../../core/maintain/copy-statuses.ts'
 import { hasRebooted, isSubjectOf } from '../../core/maintain/node-changes.ts'
-import { type CommandOutcome, isSkipped, type RunRecord } from '../../core/maintain/record.ts'
+import { withAcknowledged } from '../../core/maintain/parts.ts'
+import { isSkipped, type RunRecord, verbOf } from '../../core/maintain/record.ts'
+import type { RunRequests } from '../../core/maintain/requests.ts'
 import { resumedStatus } from '../../core/maintain/resume.ts'
 import { renderCluster, renderOperation, requestOf } from '../../core/maintain/run-objects.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
@@ -39,7 +39,8 @@ import type { ClientAt } from '../../providers/provider.ts'
 import { createCaches } from '../caches.ts'
 import { createControllerDeps } from '../controllers.ts'
 import { keepOwnerMark } from './node-marks.ts'
-import { startPrivateHost } from './private-host.ts'
+import { mirrorFreezes, startPrivateHost } from './private-host.ts'
+import { checkRunner, type RunnerChecks } from './runner-checks.ts'
 import { storedTimeline, withTimeline } from './stored-timeline.ts'
 
 interface OperationRunnerOptions extends CommandProviderOptions {
@@ -47,29 +48,13 @@ interface OperationRunnerOptions extends CommandProviderOptions {
   readonly target: KubeClient
   readonly clientAt: ClientAt
   readonly checks: RunnerChecks
+  /** The run's lock, which has the freezes and the cancellation that people have requested. */
+  readonly lock: { readonly requests: RunRequests }
   /** Starts the API server that stores the run's ManagedCluster and NodeOperation. Default: an in-memory server in this process. */
   readonly startHost?: typeof startPrivateHost
   readonly clock: Clock
   readonly log: Log
 }
-
-export interface RunnerChecks {
-  readonly all: readonly RunCheck[]
-  /** The time limit for each execution of a check. */
-  readonly timeoutMs: number
-  /** Runs the check once, for the cluster or for one node. It must not reject. */
-  run(check: RunCheck, node: Node | undefined, signal: AbortSignal): Promise<CommandOutcome>
-}
-
-const checkRunner =
-  ({ all, run }: RunnerChecks): AsyncCheck =>
-  async ({ name }, { session }, { node: nodeName, signal }) => {
-    const check = all.find((one) => one.name === name)
-    const node = nodeName === undefined ? undefined : session?.nodes.get(undefined, nodeName)
-    if (check === undefined || (nodeName !== undefined && node === undefined)) return 'its Node cannot be read'
-    const outcome = await run(check, node, signal)
-    return outcome === 0 ? undefined : describeEnding(outcome)
-  }
 
 const { namespace } = MAINTAINED_CLUSTER
 /** How often the operation's status is written. Writes are cheap in memory, and progress lines should keep up with the commands' output. */
@@ -130,7 +115,8 @@ export class OperationRunner {
       clock,
       log,
       caches: createCaches({ client, namespace, clock, log }),
-      identity: MAINTAINED_CLUSTER.name,
+      identity: options.store.record.id,
+      component: `kobe-node-${verbOf(options.store.record)}`,
       backends: [],
       providers: [this.provider],
       runCheckCommand: checkRunner(options.checks),
@@ -209,6 +195,7 @@ export class OperationRunner {
       await patchStatus(client, caches.operations, operation, status)
     }
     this.#announce()
+    await this.#obey()
     this.#deps.health.start()
     const deps = { ...this.#deps, recorder: { ...recorder, record: onEvent } }
     this.#controller = createOperationController(deps, STATUS_INTERVAL_MS).run(this.#halting.signal)
@@ -225,6 +212,7 @@ export class OperationRunner {
     this.#session = session
     store.record = withFinishedNodes(store.record, session.nodes.list())
     this.#announce()
+    await this.#obey()
     await this.save()
     await keepOwnerMark(session.client, session.nodes.list(), store.record, clock.now())
     if (session.isCurrent()) await this.provider.pollLeases(session)
@@ -281,6 +269,15 @@ export class OperationRunner {
     this.#deps.recorder.close()
     this.#closing.abort()
     await this.#closeHost()
+  }
+
+  /** Passes the requests on to the controller. They are acknowledged only once it can see them. */
+  async #obey(): Promise<void> {
+    const { store, lock } = this.#options
+    const { requests } = lock
+    if (requests.cancel && !this.operation?.spec.cancel) await this.cancel()
+    await mirrorFreezes(this.#deps, this.cluster, requests.freezes)
+    store.record = withAcknowledged(store.record, requests)
   }
 
   #announce(): void {

@@ -1,7 +1,10 @@
 /** Holds the Kubernetes Lease that lets only one `kobe node maintain` or `kobe node retire` run on a cluster at a time. */
-import { LEASES } from '../../api/builtin/coordination.ts'
+
+import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { RUN_OBJECT } from '../../core/maintain/record.ts'
+import { type RunRequests, requestsOf } from '../../core/maintain/requests.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { LeaseLock } from '../../kube/election/lease-lock.ts'
@@ -48,6 +51,12 @@ export class RunLock {
     return this.lost === undefined && this.#lease.validForMs() > 0
   }
 
+  /** Returns the requests to this process, as of the last renewal. A write to the Lease makes that renewal read it again. */
+  get requests(): RunRequests {
+    const { freezes, cancel } = requestsOf(this.#lease.lease())
+    return cancel?.holder === this.identity ? { freezes, cancel } : { freezes }
+  }
+
   /**
    * Acquires the lock, and waits for the Lease to expire if its holder has stopped renewing it. If the holder turns out
    * to be alive, returns its identity without acquiring the lock.
@@ -76,7 +85,7 @@ export class RunLock {
   }
 
   /**
-   * Stops renewing the Lease, and deletes it if this process still holds it.
+   * Stops renewing the Lease, and deletes it if this process still holds it. A Lease with freezes stays, without a holder.
    * @throws KubeError if the deletion fails, in which case the Lease expires by itself
    */
   async release(): Promise<void> {
@@ -84,10 +93,9 @@ export class RunLock {
     if (!this.isHeld) return
     this.lost = 'the run has ended'
     await this.#renewals
-    const lease = await getIfPresent(this.#client, LEASES, RUN_OBJECT)
-    if (lease?.spec?.holderIdentity !== this.identity) return
-    const { uid, resourceVersion = '' } = lease.metadata
-    await this.#client.delete(LEASES, RUN_OBJECT, { uid, resourceVersion })
+    await updateLease(this.#client, (holder, { freezes }) =>
+      holder === this.identity ? { holder: '', requests: { freezes } } : undefined,
+    )
   }
 
   async #tryHold(): Promise<boolean> {
@@ -116,5 +124,81 @@ export class RunLock {
     }
     if (this.lost !== undefined || (await this.#tryHold())) return
     if (this.#lease.holder() !== this.identity) this.lost = `${this.#lease.holder()} has taken the lock`
+  }
+}
+
+interface LeaseContent {
+  readonly holder: string
+  readonly requests: RunRequests
+}
+
+/**
+ * Writes what `change` returns to the Lease, and asks it again after a conflict. The Lease exists only while it has a
+ * holder or a freeze. Nothing is written if `change` returns undefined.
+ * @throws KubeError if a request fails
+ */
+export async function updateLease(
+  client: KubeClient,
+  change: (holder: string, requests: RunRequests) => LeaseContent | undefined,
+): Promise<void> {
+  for (;;) {
+    const lease = await getIfPresent(client, LEASES, RUN_OBJECT)
+    const content = change(lease?.spec?.holderIdentity ?? '', requestsOf(lease))
+    try {
+      return content && (await writeLease(client, lease, content))
+    } catch (error) {
+      const isOutdated = isKubeError(error, 'Conflict', 'AlreadyExists') || (lease && isKubeError(error, 'NotFound'))
+      if (!isOutdated) throw error
+    }
+  }
+}
+
+async function writeLease(
+  client: KubeClient,
+  lease: CoordinationLease | undefined,
+  { holder, requests }: LeaseContent,
+): Promise<void> {
+  const isNeeded = holder !== '' || requests.freezes.length > 0
+  const annotations = { ...lease?.metadata.annotations, [Annotation.runRequests]: JSON.stringify(requests) }
+  const spec = { ...lease?.spec, holderIdentity: holder }
+  if (lease === undefined) {
+    if (isNeeded) await client.create(LEASES, { metadata: { ...RUN_OBJECT, annotations }, spec })
+    return
+  }
+  const { uid, resourceVersion = '' } = lease.metadata
+  if (isNeeded) await client.replace(LEASES, { metadata: { ...lease.metadata, annotations }, spec })
+  else await client.delete(LEASES, RUN_OBJECT, { uid, resourceVersion })
+}
+
+export interface Presence {
+  /** The process that renews the Lease, or undefined if none does. */
+  readonly live: string | undefined
+  /** When a process that has died renewed the Lease last, by its own clock. */
+  readonly lastRenewal: string | undefined
+  readonly requests: RunRequests
+}
+
+/**
+ * Finds out whether a run is alive, by waiting for a renewal of its Lease, because another machine's clock may be wrong.
+ * That takes two renewal periods for a run that is dead, or with `isThorough` as long as it would take to replace it.
+ * @throws KubeError if a request fails
+ */
+export async function observePresence(
+  client: KubeClient,
+  { clock, signal, isThorough }: { clock: Clock; signal: AbortSignal; isThorough?: boolean },
+): Promise<Presence> {
+  const first = await getIfPresent(client, LEASES, RUN_OBJECT)
+  const deadline = clock.monotonic() + (isThorough ? TERM.leaseDurationMs : 2 * RENEW_MS + POLL_MS)
+  let lease = first
+  const isInDoubt = (): boolean => !!lease?.spec?.holderIdentity && lease.spec.renewTime === first?.spec?.renewTime
+  while (isInDoubt() && clock.monotonic() < deadline) {
+    await clock.after(POLL_MS, signal)
+    signal.throwIfAborted()
+    lease = await getIfPresent(client, LEASES, RUN_OBJECT)
+  }
+  return {
+    live: (!isInDoubt() && lease?.spec?.holderIdentity) || undefined,
+    lastRenewal: (isInDoubt() && lease?.spec?.renewTime) || undefined,
+    requests: requestsOf(lease),
   }
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { SECRETS } from '../../../src/api/builtin/core.ts'
 import type { NotificationEvent, Receiver } from '../../../src/api/v1alpha1/notifications.ts'
-import { sendNotification } from '../../../src/controllers/notifications/send.ts'
+import { readEndpoint, sendNotification } from '../../../src/controllers/notifications/send.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { createHttpWorld } from '../../support/harness/http-world.ts'
@@ -30,7 +30,11 @@ test('a failure opens an alert of its own beside an informational one, and a suc
   const send = async (event: NotificationEvent) => {
     const operation = { name: 'prod-1', uid: 'o1', type: 'Rollout' as const }
     const notification = { id: event, event, time: '2026-03-02T09:41:07Z', operation, reason: event, message: event }
-    const deps = { client: world.kube, clock: systemClock, proxyFor: () => undefined }
+    const deps = {
+      endpointOf: () => readEndpoint(world.kube, cluster, receiver),
+      clock: systemClock,
+      proxyFor: () => undefined,
+    }
     const result = await sendNotification(deps, cluster, { receiver, notification }, new AbortController().signal)
     expect(result).toEqual({ state: 'sent' })
   }

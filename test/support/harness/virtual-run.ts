@@ -16,9 +16,10 @@ import { KubeError } from '../../../src/kube/errors.ts'
 import type { Log } from '../../../src/kube/log.ts'
 import { type Answers, chooseNodes, plannedNodes } from '../../../src/operator/maintain/choose-nodes.ts'
 import { releaseNodes } from '../../../src/operator/maintain/node-marks.ts'
-import { OperationRunner, type RunnerChecks } from '../../../src/operator/maintain/operation-runner.ts'
+import { OperationRunner } from '../../../src/operator/maintain/operation-runner.ts'
 import { RunLock } from '../../../src/operator/maintain/run-lock.ts'
 import { RunStore, readRun } from '../../../src/operator/maintain/run-store.ts'
+import type { RunnerChecks } from '../../../src/operator/maintain/runner-checks.ts'
 import { FakeApiServer, type Stored } from '../../explore/clusters/api-server.ts'
 import type { FakeClock } from '../fakes/fake-clock.ts'
 
@@ -112,6 +113,7 @@ export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
     world,
     OperationRunner.start({
       store,
+      lock,
       clock,
       log,
       target,

@@ -3,6 +3,7 @@ import { type CommandContext, defineCommand, durationOption } from '../../define
 import { OPERATION_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { findOperation, type OperationAnswer } from '../../nodes/find-operation.ts'
 import { watchOperation } from '../../terminal/live/watch-operation.ts'
+import { RUN_TARGET_OPTIONS, requireName, targetsRun } from './kubeconfig-options.ts'
 
 export const cancelCommand = defineCommand({
   details: [
@@ -12,16 +13,20 @@ export const cancelCommand = defineCommand({
   examples: [
     ['kobe node cancel prod-1', 'the running operation of this cluster'],
     ['kobe node cancel prod-1 --wait', 'wait until it has released the cluster'],
+    ['kobe node cancel --context prod', 'stop a run of `kobe node maintain`, as Ctrl-C would'],
   ],
-  args: [OPERATION_ARGUMENT],
+  args: [{ ...OPERATION_ARGUMENT, required: false }],
   options: [
     { flags: '--wait', description: 'follow the operation until it ends' },
     { flags: '--timeout <duration>', description: 'stop following after this long; implies --wait' },
+    ...RUN_TARGET_OPTIONS,
   ],
   async run(context, input) {
+    // The import is lazy because the module pulls in a Kubernetes client, which most commands do not need.
+    if (targetsRun(input)) return await (await import('./run/steer-run.ts')).cancelRun(context, input)
     const { output } = context
     const timeoutMs = durationOption(input, 'timeout')
-    const { name } = await findOperation(context, input.args[0] ?? '', { orLast: false })
+    const { name } = await findOperation(context, requireName(input), { orLast: false })
     const operation = await cancel(context, name)
     if (input.options.wait === true || timeoutMs !== undefined)
       return await watchOperation(context, { operation, timeoutMs, isCancelWanted: true })

@@ -54,14 +54,7 @@ export const nodeCommand = defineCommand({
         load: async () => powerCommand,
       },
     ]),
-    ...inSection('Commands for a managed cluster of a running Kobe', [
-      { name: 'plan', summary: 'Show what a rollout would do now', load: async () => planRolloutCommand },
-      { name: 'rollout', summary: 'Apply settings to the nodes, or restart them', load: async () => rolloutCommand },
-      {
-        name: 'rotate',
-        summary: 'Replace the nodes with new machines, for example for a new image',
-        load: async () => rotateCommand,
-      },
+    ...inSection('Commands for a managed cluster, or with --context for a run', [
       { name: 'freeze', summary: 'Pause all node changes of a cluster', load: async () => freezeCommand },
       { name: 'unfreeze', summary: 'Resume the node changes of a frozen cluster', load: async () => unfreezeCommand },
       {
@@ -70,6 +63,15 @@ export const nodeCommand = defineCommand({
         load: async () => cancelCommand,
       },
       { name: 'status', summary: 'Show or follow node operations', load: async () => nodeStatusCommand },
+    ]),
+    ...inSection('Commands for a managed cluster of a running Kobe', [
+      { name: 'plan', summary: 'Show what a rollout would do now', load: async () => planRolloutCommand },
+      { name: 'rollout', summary: 'Apply settings to the nodes, or restart them', load: async () => rolloutCommand },
+      {
+        name: 'rotate',
+        summary: 'Replace the nodes with new machines, for example for a new image',
+        load: async () => rotateCommand,
+      },
       {
         name: 'explain',
         summary: 'Explain what an operation is doing or waiting for',

@@ -3,21 +3,33 @@ import { defineCommand, stringOption } from '../../define-command.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { type FreezeView, freezeOrigin } from '../../nodes/cluster-table.ts'
 import { UserError } from '../../user-error.ts'
+import { RUN_TARGET_OPTIONS, requireName, targetsRun } from './kubeconfig-options.ts'
 
 export const freezeCommand = defineCommand({
   details: [
     'Nodes in progress finish; nothing new starts until `kobe node unfreeze`. It applies to every operation on the',
-    'cluster except a scale-up, and holds the later waves of its fleet.',
+    'cluster except a scale-up, and holds the later waves of its fleet. With --context, it holds the runs of',
+    '`kobe node maintain` and `retire` instead, and needs no running Kobe.',
   ].join('\n'),
-  examples: [['kobe node freeze prod-1 --reason "latency is up"', 'pause, and tell others why']],
-  args: [CLUSTER_ARGUMENT],
-  options: [{ flags: '--reason <text>', description: 'shown in the status (default: who requested it)' }],
+  examples: [
+    ['kobe node freeze prod-1 --reason "latency is up"', 'pause, and tell others why'],
+    ['kobe node freeze --context prod', 'pause the run of a pipeline or a colleague'],
+  ],
+  args: [{ ...CLUSTER_ARGUMENT, required: false }],
+  options: [
+    { flags: '--reason <text>', description: 'shown in the status (default: who requested it)' },
+    ...RUN_TARGET_OPTIONS,
+  ],
   async run(context, input) {
-    const [name = ''] = input.args
+    // The import is lazy because the module pulls in a Kubernetes client, which most commands do not need.
+    if (targetsRun(input)) return await (await import('./run/steer-run.ts')).freezeRun(context, input)
+    const name = requireName(input)
     const body = omitUndefined<{ reason?: string }>({ reason: stringOption(input, 'reason') })
     const cluster = await aboutCluster(name, context.call('freezeCluster', { params: { name }, body }))
     const pausing = cluster.operation ? `; ${cluster.operation.name} pauses after the nodes in progress` : ''
-    await context.output.result(cluster, () => context.output.line(`${name} is frozen (${cluster.frozen})${pausing}`))
+    return await context.output.result(cluster, () =>
+      context.output.line(`${name} is frozen (${cluster.frozen})${pausing}`),
+    )
   },
 })
 
@@ -29,11 +41,18 @@ export const unfreezeCommand = defineCommand({
     'frozen operation continues once no freeze is left. To lift spec.policy.freeze, you must remove that field from the',
     'ManagedCluster.',
   ].join('\n'),
-  examples: [['kobe node unfreeze prod-1', 'resume']],
-  args: [CLUSTER_ARGUMENT],
-  options: [{ flags: '--all', description: 'also lift the freezes of other people and programs' }],
+  examples: [
+    ['kobe node unfreeze prod-1', 'resume'],
+    ['kobe node unfreeze --context prod', 'let runs go on'],
+  ],
+  args: [{ ...CLUSTER_ARGUMENT, required: false }],
+  options: [
+    { flags: '--all', description: 'also lift the freezes of other people and programs' },
+    ...RUN_TARGET_OPTIONS,
+  ],
   async run(context, input) {
-    const [name = ''] = input.args
+    if (targetsRun(input)) return await (await import('./run/steer-run.ts')).unfreezeRun(context, input)
+    const name = requireName(input)
     const all = input.options.all === true
     const query = all ? ({ all: 'true' } as const) : {}
     const cluster = await aboutCluster(name, context.call('unfreezeCluster', { params: { name }, query }))
@@ -46,7 +65,7 @@ export const unfreezeCommand = defineCommand({
       throw new UserError(`${name} is still frozen`, { why: [...lifted, ...holding].join('; '), fix })
     }
     const continues = cluster.operation ? `; ${cluster.operation.name} continues` : ''
-    await context.output.result(cluster, () => {
+    return await context.output.result(cluster, () => {
       for (const line of [...lifted, `${name} is not frozen${continues}`]) context.output.line(line)
     })
   },

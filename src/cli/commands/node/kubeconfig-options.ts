@@ -1,6 +1,14 @@
 /** The options of commands that talk to a cluster directly, with the user's own kubeconfig. */
 import { delimiter, join, resolve } from 'node:path'
-import { type CommandContext, type CommandInput, type OptionDefinition, stringOption } from '../../define-command.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  firstGiven,
+  flagOf,
+  type OptionDefinition,
+  type OptionName,
+  stringOption,
+} from '../../define-command.ts'
 import { usageError } from '../../user-error.ts'
 
 export const KUBECONFIG_OPTIONS: readonly OptionDefinition[] = [
@@ -32,4 +40,45 @@ export function clusterChoice({ env, cwd }: CommandContext, input: CommandInput)
   const named = file === undefined ? (env.kubeconfig?.split(delimiter).filter(Boolean) ?? []) : [file]
   const files = named.length > 0 ? named.map((path) => resolve(cwd, path)) : [join(env.home, '.kube', 'config')]
   return { files, context, mayUsePod: env.inCluster && named.length === 0 && context === undefined }
+}
+
+/** The same options for a command that otherwise takes the name of a ManagedCluster. */
+export const RUN_TARGET_OPTIONS: readonly OptionDefinition[] = [
+  {
+    flags: '--kubeconfig <file>',
+    description:
+      'in place of a name: act on the run of `kobe node maintain` or `retire` in the cluster of this kubeconfig',
+    complete: 'file',
+  },
+  { flags: '--context <name>', description: 'the same, for this context of your kubeconfig' },
+]
+
+/**
+ * Returns true if the command is meant for the run of a cluster, and false if it is meant for a running Kobe.
+ * `ofServer` are the options that only the latter has.
+ */
+export function targetsRun(input: CommandInput, ofServer: readonly OptionName[] = []): boolean {
+  const own = firstGiven(input, ['kubeconfig', 'context'])
+  const option = firstGiven(input, ofServer)
+  const other = input.args[0] === undefined ? option && flagOf(option) : 'a name'
+  if (own !== undefined && other !== undefined)
+    throw usageError(`${flagOf(own)} cannot be combined with ${other}`, 'remove one of them')
+  return own !== undefined
+}
+
+export function requireName({ args: [name] }: CommandInput): string {
+  if (name !== undefined) return name
+  throw usageError(
+    'no cluster is named',
+    'name a managed cluster, or add --context for a run of `kobe node maintain` or `retire`',
+  )
+}
+
+/** The reason is copied to every node, so it has to be short. */
+const MAX_REASON = 200
+
+export function reasonOption(input: CommandInput): string | undefined {
+  const reason = stringOption(input, 'reason')?.trim()
+  if (reason === undefined || (reason.length <= MAX_REASON && !/\p{Cc}/u.test(reason))) return reason || undefined
+  throw usageError(`--reason takes one line of at most ${MAX_REASON} characters`, 'shorten it')
 }

@@ -11,6 +11,7 @@ import { clusterError, connectUserCluster, describeCluster } from '../../../host
 import { type FindingRow, printGrouped } from '../../../nodes/grouped-section.ts'
 import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
 import type { ClusterChoice } from '../kubeconfig-options.ts'
+import { noteRun } from '../run/run-status.ts'
 
 const NEEDED_RIGHTS = 'use an account that may list nodes, pods, poddisruptionbudgets and daemonsets in all namespaces'
 
@@ -26,6 +27,7 @@ export async function checkNodes(
   if (unknown !== undefined) throw usageError(`there is no group ${unknown}`, 'use --group workers or --group control')
   const { output, signal } = context
   const cluster = connectUserCluster(context, choice)
+  await noteRun(context, cluster)
   const found = await checkWorkers(cluster.client, systemClock, groups, selector)
     .catch((cause: unknown) => {
       signal.throwIfAborted()

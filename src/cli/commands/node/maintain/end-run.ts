@@ -15,9 +15,12 @@ import {
   mayStillRun,
   withFinishedNodes,
 } from '../../../../core/maintain/command-stage.ts'
+import { setAsideNodes } from '../../../../core/maintain/failures.ts'
 import { isSuspectOfRun, type NodeChanges, nodeChanges } from '../../../../core/maintain/node-changes.ts'
+import { withLastPart } from '../../../../core/maintain/parts.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { describeRequest } from '../../../../core/maintain/requests.ts'
 import { leaderClient } from '../../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { listNodes, releaseNodes } from '../../../../operator/maintain/node-marks.ts'
@@ -25,7 +28,8 @@ import { interruptCode } from '../../../interrupt.ts'
 import { causeText } from '../../../terminal/live/watch-operation.ts'
 import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
 import type { Run } from './follow-run.ts'
-import { nodesInTheWay, requireNoneLeftOut, setAsideNodes } from './left-out.ts'
+import { leftOutError, nodesInTheWay } from './left-out.ts'
+import { notifyOfEnd } from './notify.ts'
 import { writeReport } from './report-file.ts'
 import { howToReplaceSuspects, type RetirementResult, retirementResult } from './retirement.ts'
 import { printRunResult, type RunResult } from './run-result.ts'
@@ -120,7 +124,7 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
       notDone,
       suspects,
       skipped: run.skipped,
-      setAside: setAsideNodes(record, ended),
+      setAside: setAsideNodes(record),
       cordoned,
       unreleased,
       resumable,
@@ -150,26 +154,30 @@ function lostError({ lock, store }: Run, cause = lock.trouble): UserError {
   )
 }
 
-export async function endRun(run: Run, ended: OperationView | undefined, requestedBy: string): Promise<ExitCode> {
-  let cleaned: CleanedUp | undefined
+/** Cleans up, and returns the result with the error that the run ends with, if any. A run that could not clean up has no result. */
+async function conclude(
+  run: Run,
+  ended: OperationView | undefined,
+): Promise<[CleanedUp | undefined, UserError | undefined]> {
+  if (!run.lock.isHeld) return [undefined, lostError(run)]
+  run.store.record = withLastPart(run.store.record, { ended: ended?.phase ?? 'Interrupted' })
   try {
-    if (!run.lock.isHeld) throw lostError(run)
-    cleaned = await withRetries(run, () => cleanUp(run, ended))
+    const cleaned = await withRetries(run, () => cleanUp(run, ended))
+    return [cleaned, errorOf(run, cleaned, ended)]
   } catch (error) {
-    throw isKubeError(error) ? lostError(run, error.message) : error
-  } finally {
-    const remedy = cleaned && ended?.phase === 'Failed' ? remedyOfRun(run, cleaned, ended) : undefined
-    await writeReport(run, requestedBy, cleaned?.result, remedy)
+    if (isKubeError(error)) return [undefined, lostError(run, error.message)]
+    throw error
   }
-  const { result } = cleaned
-  printRunResult(run, result, ended)
-  if (ended?.phase === 'Succeeded' && result.unreleased.length > 0) throw unreleasedError(run, result.unreleased)
-  if (!isPostponed(run, ended)) return judge(run, cleaned, ended)
-  throw new UserError(`the time of --until has passed, with ${plural(result.notDone.length, 'node')} to go`, {
-    fix: howToGoOn(run, cleaned),
-    code: 'UnfinishedRun',
-    exitCode: EXIT.timeout,
-  })
+}
+
+export async function endRun(run: Run, ended: OperationView | undefined): Promise<ExitCode> {
+  const [cleaned, error] = await conclude(run, ended)
+  const remedy = cleaned && ended?.phase === 'Failed' ? remedyOfRun(run, cleaned, ended) : undefined
+  await writeReport(run, cleaned?.result, remedy)
+  const undelivered = await notifyOfEnd(run, run.runner.operation, error)
+  if (cleaned) printRunResult(run, { ...cleaned.result, ...(undelivered.length > 0 && { undelivered }) }, ended)
+  if (error) throw error
+  return EXIT.ok
 }
 
 /** Returns how to repair the changed nodes, if some are suspect, or a service check has failed after the command has run. */
@@ -197,11 +205,11 @@ function remedyOfRun(run: Run, cleaned: CleanedUp, ended: OperationView | undefi
   return [repair, next].filter(Boolean).join('; then ')
 }
 
-function requireAllDone(run: Run, { result, nodes }: CleanedUp, ended: OperationView): void {
+function undoneError(run: Run, { result, nodes }: CleanedUp, ended: OperationView): UserError | undefined {
   const { record } = run.store
   const causeOf = (name: string) => ended.result?.leftOut?.find((one) => one.name === name)
   const open = result.notDone.filter((name) => record.options.retirement || !isSkipped(record, name))
-  requireNoneLeftOut(
+  return leftOutError(
     run,
     open.map((name) => causeOf(name) ?? { name, message: 'it is not done' }),
     nodes,
@@ -212,7 +220,7 @@ function failure(run: Run, cleaned: CleanedUp, ended: OperationView, why: string
   const { result, nodes } = cleaned
   const fix = remedyOfRun(run, cleaned, ended)
   const repair = repairOf(run, result, ended.reason)?.commandLine
-  const inTheWay = repair === undefined ? nodesInTheWay(run.store.record, ended, nodes) : []
+  const inTheWay = repair === undefined ? nodesInTheWay(run, ended, nodes) : []
   const skip = skipLine(run.request, inTheWay, result.resumable)
   return new UserError(ended.reason === NodeReason.SetAside ? 'the run has set nodes aside' : 'the run has failed', {
     why,
@@ -223,18 +231,34 @@ function failure(run: Run, cleaned: CleanedUp, ended: OperationView, why: string
   })
 }
 
-function judge(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): ExitCode {
-  const { context, ending, checks } = run
+function errorOf(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): UserError | undefined {
+  const { resumable, unreleased, notDone } = cleaned.result
+  if (ended?.phase === 'Succeeded' && unreleased.length > 0) return unreleasedError(run, unreleased)
+  if (isPostponed(run, ended))
+    return new UserError(`the time of --until has passed, with ${plural(notDone.length, 'node')} to go`, {
+      fix: howToGoOn(run, cleaned),
+      code: 'UnfinishedRun',
+      exitCode: EXIT.timeout,
+    })
+  if (ended?.phase === 'Succeeded' && !resumable) return undoneError(run, cleaned, ended)
+  const cause = causeText(run.context, ended)
+  const why = cause && [cause, ...run.checks.lastLinesFor(cause)].join('. ')
+  return ended && ended.phase !== 'Cancelled'
+    ? failure(run, cleaned, ended, why)
+    : interruption(run, cleaned, ended, why)
+}
+
+function interruption(
+  run: Run,
+  cleaned: CleanedUp,
+  ended: OperationView | undefined,
+  why: string | undefined,
+): UserError {
+  const { context, ending, lock } = run
   const { resumable } = cleaned.result
-  const cause = causeText(context, ended)
-  const why = cause && [cause, ...checks.lastLinesFor(cause)].join('. ')
-  if (ended?.phase === 'Succeeded' && !resumable) {
-    requireAllDone(run, cleaned, ended)
-    return EXIT.ok
-  }
-  if (ended !== undefined && ended.phase !== 'Cancelled') throw failure(run, cleaned, ended, why)
+  const { cancel } = lock.requests
   const last = run.runner.operation?.status?.message
-  throw new UserError('the run was interrupted', {
+  return new UserError(cancel ? `the run was cancelled ${describeRequest(cancel)}` : 'the run was interrupted', {
     why: why ?? (last && `its last state was: ${withoutCodes(last)}`),
     fix: remedyOfRun(run, cleaned, ended),
     code: resumable ? 'UnfinishedRun' : undefined,

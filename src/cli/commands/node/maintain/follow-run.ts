@@ -5,6 +5,7 @@ import { formatDuration } from '../../../../api/duration.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import type { RunRecord } from '../../../../core/maintain/record.ts'
+import { hasEnded } from '../../../../core/nodes/state/operation.ts'
 import { nodeTimeoutMs } from '../../../../core/nodes/state/run-facts.ts'
 import type { Note } from '../../../../core/plan.ts'
 import { operationView } from '../../../../http/operations/operation-view.ts'
@@ -28,6 +29,8 @@ export interface Run extends Session {
   readonly log: Log
   readonly checks: RunChecks
   readonly skipped: readonly SkippedNode[]
+  /** The nodes that the plan has found blocked. */
+  readonly blocked: readonly string[]
 }
 
 const TICK_MS = 250
@@ -134,7 +137,7 @@ export function withEarlierGaps<View extends Pick<OperationView, 'gaps'>>(
  * it has ended, and undefined if it was cut short.
  */
 export async function followRun(run: Run, forecast: readonly Note[]): Promise<OperationView | undefined> {
-  const { context, request, cluster, runner, ending, lock, store } = run
+  const { context, request, cluster, runner, ending, lock, store, notifier } = run
   const presenter = createPresenter(context, {
     forecast: forecast.map(({ reason, level, message }) => ({ reason, level, message })),
     footer: 'Ctrl-C stops after the nodes in progress.',
@@ -156,6 +159,8 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
   let [version, view]: [string | undefined, OperationView | undefined] = [undefined, undefined]
   const show = (): void => {
     const { operation } = runner
+    // The end is reported after the cleanup, which may still fail.
+    if (operation && !hasEnded(operation)) notifier.observe(operation)
     if (operation === undefined || operation.metadata.resourceVersion === version) return
     version = operation.metadata.resourceVersion
     // The operation's remedy is dropped, because it names commands that need a Kobe server. Advice on how to continue

@@ -8,13 +8,13 @@ import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import { nodeSaysDoNotDisrupt } from '../../../../core/drain/do-not-disrupt.ts'
-import { failuresOf } from '../../../../core/maintain/failures.ts'
+import { failedTurns } from '../../../../core/maintain/failures.ts'
 import { nodesByName } from '../../../../core/maintain/node-changes.ts'
-import { isSetAside, isSkipped, type RunRecord } from '../../../../core/maintain/record.ts'
+import { isSkipped } from '../../../../core/maintain/record.ts'
 import { RUNS_KOBE } from '../../../../core/maintain/targets.ts'
-import type { SkippedNode } from '../../../../operator/maintain/choose-nodes.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { EXIT, UserError, usageError } from '../../../user-error.ts'
+import type { Run } from './follow-run.ts'
 import { isText, type Session } from './session.ts'
 
 const MAX_NAMED = 20
@@ -46,14 +46,14 @@ interface LeftOutNode {
 }
 
 /**
- * Throws if nodes were left out that the user has not excluded. A schedule may run in the cluster, and then on another
+ * Returns an error if nodes were left out that the user has not excluded. A schedule may run in the cluster, and then on another
  * node each time, so its own node is only named.
  */
-export function requireNoneLeftOut(
+export function leftOutError(
   { context, request }: Session,
   leftOut: readonly LeftOutNode[],
   nodes: readonly Node[],
-): void {
+): UserError | undefined {
   const byName = nodesByName(nodes)
   const open = leftOut.filter(
     ({ name, reason }) =>
@@ -61,12 +61,12 @@ export function requireNoneLeftOut(
       !(request.isScheduled && nodeSaysDoNotDisrupt(byName.get(name)?.metadata.annotations)),
   )
   const names = open.map(({ name }) => name)
-  if (names.length === 0) return
+  if (names.length === 0) return undefined
   if (request.isScheduled && open.every(({ message }) => message === RUNS_KOBE)) {
     if (isText(context)) context.output.line(`Only ${someOf(names)} is left, because Kobe is running on it.`)
-    return
+    return undefined
   }
-  throw new UserError(`${plural(names.length, 'node was', 'nodes were')} left out: ${someOf(names, MAX_NAMED)}`, {
+  return new UserError(`${plural(names.length, 'node was', 'nodes were')} left out: ${someOf(names, MAX_NAMED)}`, {
     why: byCause(open.slice(0, MAX_NAMED)).join('; '),
     fix: 'remove the cause, and start a new run that names them with --node',
     code: 'UnfinishedRun',
@@ -88,24 +88,23 @@ const OF_ONE_NODE: ReadonlySet<string | undefined> = new Set([
 ])
 
 /** Returns the workers that have failed, are down or were refused their turn, if a run without them would get further. */
-export function nodesInTheWay(record: RunRecord, ended: OperationView | undefined, nodes: readonly Node[]): string[] {
+export function nodesInTheWay(
+  { store: { record }, blocked }: Run,
+  ended: OperationView | undefined,
+  nodes: readonly Node[],
+): string[] {
   if (ended?.phase !== 'Failed' || !OF_ONE_NODE.has(ended.reason)) return []
-  const failed = ended.nodes.filter(({ step, cause }) => step === 'Failed' && cause?.reason !== NodeReason.BatchFailed)
   const leftOut = ended.result?.leftOut?.filter(({ reason }) => OF_ONE_NODE.has(reason)) ?? []
-  const names = new Set([...failed, ...leftOut].map(({ name }) => name))
+  // A node that is refused before its cordon has no turn that could have failed.
+  const isRefused = ended.reason === NodeReason.PodMustStay || ended.reason === NodeReason.NoRoom
+  const refused = isRefused ? blocked.filter((name) => !record.commands.has(name)) : []
+  const names = new Set([
+    ...refused,
+    ...failedTurns(record).map(({ node }) => node),
+    ...leftOut.map(({ name }) => name),
+  ])
   return nodes
     .filter((node) => !isControlNode(node) && (names.has(node.metadata.name) || !hasReadyCondition(node)))
     .map(({ metadata }) => metadata.name)
     .filter((name) => !isSkipped(record, name))
-}
-
-/** Returns the nodes that the run has gone on without, by `--skip` or `--max-failed`. */
-export function setAsideNodes(record: RunRecord, ended: Pick<OperationView, 'result'> | undefined): SkippedNode[] {
-  const down = ended?.result?.leftOut?.filter(({ reason }) => reason === NodeReason.SetAside) ?? []
-  const causes = new Map([
-    ...down.map(({ name, message }) => [name, message] as const),
-    ...failuresOf(record).flatMap(([name, { why }]) => (isSetAside(record, name) ? [[name, why] as const] : [])),
-    ...(record.options.skip ?? []).map((name) => [name, 'it is named with --skip'] as const),
-  ])
-  return [...causes].map(([node, why]) => ({ node, why }))
 }

@@ -126,6 +126,14 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     complete: 'file',
   },
   {
+    flags: '--reason <text>',
+    description: 'why you start the run, such as a ticket; shown in the status, Events and report',
+  },
+  repeated(
+    '--notify <receiver>',
+    'send notifications to webhook=SOURCE, slack=SOURCE or pagerduty=SOURCE, where env:NAME or file:PATH has the address or key',
+  ),
+  {
     flags: '--scheduled',
     description:
       'for a schedule: continue the unfinished run that this option began, or else start one; the node that Kobe runs on may be left out',

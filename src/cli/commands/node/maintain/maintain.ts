@@ -9,29 +9,26 @@ import { delimiter } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
 import { parseDuration } from '../../../../api/duration.ts'
 import { hasReadyCondition } from '../../../../api/node-facts.ts'
-import type { MakeRoom } from '../../../../api/v1alpha1/make-room.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
-import { plural } from '../../../../base/plural.ts'
-import { describeRefusal, tryPlaceholder } from '../../../../controllers/node-operation/placeholders.ts'
-import type { Right } from '../../../../core/doctor/rights.ts'
 import { outdatedNodes } from '../../../../core/maintain/changed-command.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
+import { blockedNodes } from '../../../../core/maintain/next-night.ts'
 import { nodesByName } from '../../../../core/maintain/node-changes.ts'
+import { withPart } from '../../../../core/maintain/parts.ts'
 import { roomOf } from '../../../../core/maintain/record.ts'
-import { describeRight, RUN_RIGHTS, roomRights } from '../../../../core/maintain/rights.ts'
+import { RUN_RIGHTS } from '../../../../core/maintain/rights.ts'
 import { untouchableNodes, valuesOf } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import { systemClock as clock } from '../../../../kube/clock.ts'
 import { clientsWith } from '../../../../operator/connect-cluster.ts'
-import { deniedRights } from '../../../../operator/doctor/examination.ts'
 import { type Choice, chooseNodes, plannedNodes } from '../../../../operator/maintain/choose-nodes.ts'
 import { listNodes, reopenNodes } from '../../../../operator/maintain/node-marks.ts'
 import { OperationRunner } from '../../../../operator/maintain/operation-runner.ts'
-import { RunLock } from '../../../../operator/maintain/run-lock.ts'
+import { observePresence, RunLock } from '../../../../operator/maintain/run-lock.ts'
 import { RunStore, readRun, type StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
-import type { CommandContext, CommandInput } from '../../../define-command.ts'
+import { type CommandContext, type CommandInput, listOption } from '../../../define-command.ts'
 import { clusterError, connectUserCluster, describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
 import { type ClusterChoice, clusterChoice } from '../kubeconfig-options.ts'
@@ -42,8 +39,9 @@ import { refuseEarlierSuspects } from './earlier-suspects.ts'
 import { endRun } from './end-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
-import { requireNoneLeftOut, requireWorkersToSkip } from './left-out.ts'
+import { leftOutError, requireWorkersToSkip } from './left-out.ts'
 import { requireProgram, runNodeCommand } from './node-command.ts'
+import { createNotifier, notifyOfEnd, readReceivers } from './notify.ts'
 import {
   asScheduledResume,
   newIdentity,
@@ -53,15 +51,14 @@ import {
   refuseOtherCommand,
   refuseUnfinished,
 } from './prepare.ts'
-import { askRequester, requireReportFile } from './report-file.ts'
+import { newPart, requireReportFile } from './report-file.ts'
 import { type MaintainRequest, parseRequest, parseRetirement } from './request.ts'
+import { GRANT_RIGHTS, requirePlaceholders, requireRights } from './require-rights.ts'
 import { RunChecks } from './run-checks.ts'
-import { isText, refusal, requireConsent, type Session, takeLock } from './session.ts'
+import { isText, refusal, refuseFrozen, refuseLiveRun, requireConsent, type Session, takeLock } from './session.ts'
 import { questionOf, showPlan, warnWithoutPlaceholder } from './show-plan.ts'
 import { readSurroundings } from './surroundings.ts'
 import { withChangedRetried } from './way-out.ts'
-
-const GRANT_RIGHTS = 'use an account with the roles in docs/reference/node-maintain.md'
 
 export const maintain = async (context: CommandContext, input: CommandInput): Promise<ExitCode> =>
   await runRequest(context, input, parseRequest(input))
@@ -82,14 +79,22 @@ export async function runRequest(
     warnOfShellSyntax(context, optionOf(check), check.command)
   }
   requireReportFile(request, context.cwd)
+  const receivers = readReceivers(listOption(input, 'notify'), context.cwd)
   const closing = new AbortController()
   const choice = clusterChoice(context, input)
   const cluster = connectUserCluster({ ...context, signal: closing.signal }, choice)
   const lock = new RunLock(cluster.client, `process ${process.pid} on ${hostname()} (${randomHex(4)})`, clock)
-  const session = { context, request, cluster, lock, closing }
   // Ctrl-C closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   signal.addEventListener('abort', () => lock.wasAcquired || closing.abort(), { once: true })
   if (isText(context)) output.line(describeCluster(cluster))
+  const session = {
+    context,
+    request,
+    cluster,
+    lock,
+    closing,
+    notifier: await createNotifier(request, cluster, receivers),
+  }
   try {
     await requireRights(session, RUN_RIGHTS)
     const [resolved, stored] = await findRun(session)
@@ -97,18 +102,32 @@ export async function runRequest(
     return await planAndRun({ ...session, request: resolved }, stored, choice)
   } catch (error) {
     if (!lock.wasAcquired) signal.throwIfAborted()
-    throw clusterError(cluster, error, GRANT_RIGHTS)
+    const explained = clusterError(cluster, error, GRANT_RIGHTS)
+    if (isRefusal(explained)) await notifyOfEnd(session, undefined, explained)
+    throw explained
   } finally {
     await lock.release().catch((error) => output.note(`kobe: the lock is left to expire: ${errorMessage(error)}`))
     closing.abort()
   }
 }
 
+const isRefusal = (error: unknown): error is UserError =>
+  error instanceof UserError && (error.exitCode === EXIT.refused || error.exitCode === EXIT.auth)
+
+/** Refuses the request if another run is alive, or if runs are frozen. A request that may change the unfinished run takes the lock. */
+async function requireFreeCluster(session: Session, changesRun: boolean): Promise<void> {
+  const { request, cluster, context, lock } = session
+  if (changesRun) await takeLock(session)
+  const presence = changesRun ? undefined : await observePresence(cluster.client, { clock, signal: context.signal })
+  refuseLiveRun(presence?.live)
+  if (request.mode !== 'abort') refuseFrozen((presence ?? lock).requests)
+}
+
 /** Reads the unfinished run, under the lock if the request may change it, and decides whether `--scheduled` continues it. */
 async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | undefined]> {
   const { request, cluster } = session
   const mayResume = request.mode === 'start' && request.isScheduled && (await readRun(cluster.client)) !== undefined
-  if ((request.mode !== 'start' || mayResume) && !request.isDryRun) await takeLock(session)
+  await requireFreeCluster(session, (request.mode !== 'start' || mayResume) && !request.isDryRun)
   const stored = await readRun(cluster.client)
   refuseOtherCommand(request, stored)
   if (!mayResume || stored === undefined) return [request, stored]
@@ -129,25 +148,6 @@ function clusterVariables({ files, mayUsePod }: ClusterChoice, { context }: User
   return usesPod ? {} : { KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: context }
 }
 
-async function requireRights({ cluster, context: { signal } }: Session, rights: readonly Right[]): Promise<void> {
-  const denied = await deniedRights(cluster.client, rights, { signal })
-  if (denied.length === 0) return
-  const reasons = [...new Set(denied.flatMap(({ reason }) => reason || []))].slice(0, 1)
-  throw new UserError(`the user of context ${cluster.context} lacks ${plural(denied.length, 'right')}`, {
-    why: [`it may not ${denied.map(describeRight).join(', ')}`, ...reasons].join('; the cluster says: '),
-    fix: reasons.length === 0 ? GRANT_RIGHTS : `${GRANT_RIGHTS}, unless that reason is a rule which no role lifts`,
-    exitCode: EXIT.auth,
-  })
-}
-
-async function requirePlaceholders(session: Session, room: MakeRoom | undefined): Promise<void> {
-  if (room === undefined) return
-  await requireRights(session, roomRights(room))
-  await tryPlaceholder(session.cluster.client, room, clock.now()).catch((error: unknown) => {
-    throw refusal('no room can be made', describeRefusal(error), 'remove the cause, or choose another --room-namespace')
-  })
-}
-
 async function planAndRun(asked: Session, stored: StoredRun | undefined, choice: ClusterChoice): Promise<ExitCode> {
   const session = { ...asked, request: withChangedRetried(asked.request, stored?.record) }
   const { context, request, cluster, lock } = session
@@ -166,6 +166,7 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
   const log = troubleLog(session)
   const runner = await OperationRunner.start({
     store,
+    lock,
     clock,
     log,
     target: cluster.client,
@@ -192,10 +193,10 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
     warnWithoutPlaceholder(session)
     if (needsHealthyService(request, chosen)) await checks.requireHealthyService()
     if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused
-    const requester = await askRequester(session)
+    store.record = withPart(store.record, await newPart(session))
     if (!(await claim({ ...session, store, checks }, plan, nodes))) return EXIT.ok
-    const run = { ...session, runner, store, ending, log, skipped, checks }
-    return await endRun(run, await followRun(run, context.quiet ? [] : plan.notes), requester)
+    const run = { ...session, runner, store, ending, log, skipped, checks, blocked: blockedNodes(plan) }
+    return await endRun(run, await followRun(run, context.quiet ? [] : plan.notes))
   } finally {
     await runner.close()
     await checks.ended()
@@ -255,11 +256,12 @@ async function claim(
   requireAccepted(plan)
   // A run that cannot empty its only node is stored all the same, so that it can be resumed with --assume-done.
   if (isNew && plan.totalNodes === 0 && !plan.leftOut.some(({ reason }) => reason === NodeReason.NodeNotEmpty)) {
-    requireNoneLeftOut(
+    const error = leftOutError(
       session,
       plan.leftOut.map(({ node, ...why }) => ({ name: node, ...why })),
       nodes,
     )
+    if (error) throw error
     return false
   }
   await requireConsent(session, questionOf(session, plan))
@@ -278,6 +280,7 @@ async function claim(
   // The plan is checked again with fresh nodes, because a Kobe operator may have begun its own operation while the user was being asked.
   requireAccepted(completePlan({ plan, request, record: store.record, nodes: await listNodes(cluster.client) }))
   context.signal.throwIfAborted()
+  refuseFrozen(session.lock.requests)
   await store.save()
   await reopenNodes(cluster.client, [...request.retry, ...outdatedNodes(store.record)])
   return true

@@ -18,6 +18,7 @@ import {
   RUN_OBJECT,
   type RunRecord,
   unfinishedCommands,
+  verbOf,
 } from '../../../../core/maintain/record.ts'
 import { interruptedTest, resumedRecord } from '../../../../core/maintain/resume.ts'
 import { unreachableChosenNodes } from '../../../../core/maintain/retirement-stage.ts'
@@ -36,8 +37,6 @@ import { OR_SKIP, skipLine, wayOut } from './way-out.ts'
 const unfinishedRun = (message: string, why: string, fix: string): UserError =>
   new UserError(message, { why, fix, code: 'UnfinishedRun', exitCode: EXIT.refused })
 
-const verbOf = ({ options }: RunRecord): MaintainRequest['verb'] => (options.retirement ? 'retire' : 'maintain')
-
 /**
  * Throws if `kobe node maintain` finds an unfinished run of `kobe node retire`, or the reverse. Both commands use the
  * same record in the cluster, but neither can finish the other's run.
@@ -48,7 +47,7 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun 
   throw unfinishedRun(
     `this cluster has an unfinished run of \`${other}\``,
     `it began at ${stored.record.startedAt}; ${stored.writer} worked on it last`,
-    `if it is no longer running, continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
+    `it is not running: continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
   )
 }
 
@@ -115,7 +114,7 @@ export function refuseUnfinished(stored: StoredRun | undefined, which?: string):
   throw unfinishedRun(
     ['this cluster has an unfinished run', which].filter(Boolean).join(' '),
     `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes are done; ${stored.writer} worked on it last`,
-    'if it is no longer running, continue it with --resume or give it up with --abort',
+    'it is not running: continue it with --resume or give it up with --abort',
   )
 }
 

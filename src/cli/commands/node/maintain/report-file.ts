@@ -3,11 +3,14 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { basename, dirname, resolve } from 'node:path'
+import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { KobeError } from '../../../../client/errors.ts'
 import { saveFile, writing } from '../../../../client/save-file.ts'
+import { describeUser } from '../../../../core/maintain/parts.ts'
+import type { RunPart } from '../../../../core/maintain/record.ts'
 import { operationReport } from '../../../../http/operations/operation-report.ts'
-import { isKubeError } from '../../../../kube/errors.ts'
+import { askUser } from '../../../host/user-cluster.ts'
 import { usageError } from '../../../user-error.ts'
 import { markdownReport } from '../report/markdown-report.ts'
 import type { RunReport } from '../report/run-report.ts'
@@ -18,6 +21,7 @@ import type { MaintainRequest } from './request.ts'
 import type { RunResult } from './run-result.ts'
 import { describeCounts } from './run-result.ts'
 import type { Session } from './session.ts'
+import { wordsOf } from './way-out.ts'
 
 /** Throws if the `--report` file cannot be written. This is checked before any node is changed. */
 export function requireReportFile({ reportFile, mode }: MaintainRequest, cwd: string): void {
@@ -33,19 +37,19 @@ export function requireReportFile({ reportFile, mode }: MaintainRequest, cwd: st
   writing(path, () => accessSync(stats ? path : dirname(path), constants.W_OK))
 }
 
-/**
- * Returns who started the run, for the report: the Kubernetes user name and this machine's hostname. The user name
- * comes from a SelfSubjectReview, which needs Kubernetes 1.28 or later.
- */
-export async function askRequester({ cluster, context: { signal } }: Session): Promise<string> {
-  const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
-  const answer = await cluster.client
-    .raw('POST', `/apis/${review.apiVersion}/selfsubjectreviews`, review, { signal })
-    .catch((error: unknown) => {
-      if (!isKubeError(error)) throw error
-    })
-  const user = (answer as { status?: { userInfo?: { username?: string } } } | undefined)?.status?.userInfo?.username
-  return `${user ?? `the user of context ${cluster.context}`} on ${hostname()}`
+/** The options with which a user sets a safeguard aside or decides about a node. None of their values is secret. */
+const OVERRIDE = /^(allow|accept|discard|skip|retry|assumeDone|withoutChecks|force|maxFailed)/
+
+/** Returns the part of the run that this process is about to begin. */
+export async function newPart({ cluster, context, request }: Session): Promise<RunPart> {
+  const overrides = wordsOf(Object.entries(request.given).filter(([name]) => OVERRIDE.test(name)))
+  return omitUndefined<RunPart>({
+    startedAt: formatTimestamp(Date.now()),
+    user: await askUser(cluster, context.signal),
+    host: hostname(),
+    reason: request.options.reason,
+    overrides: overrides.length > 0 ? overrides : undefined,
+  })
 }
 
 /** Writes a file. If the write fails, returns the reason instead of throwing, so that the failure does not hide the run's result. */
@@ -65,23 +69,23 @@ function trySave(path: string, text: string): string | undefined {
  */
 export async function writeReport(
   { context, request, cluster, runner, store }: Run,
-  requestedBy: string,
   result: RunResult | undefined,
   remedy: string | undefined,
 ): Promise<void> {
   const { verb, reportFile, command } = request
   if (runner.operation === undefined) return
   const whole = operationReport(runner.operation, await runner.timeline(), Date.now())
-  const { id, startedAt } = store.record
+  const { id, startedAt, parts = [] } = store.record
   const report: RunReport = {
     ...whole,
     operation: omitUndefined({
       ...withEarlierGaps(whole.operation, store.record),
       cluster: cluster.context,
       startedAt,
-      requestedBy,
+      requestedBy: parts[0] && describeUser(parts[0]),
       remedy,
     }),
+    parts,
     // The report names only the program, because the command's arguments may contain secrets.
     request: `${verb === 'retire' ? 'Retire' : 'Drain'} each node${command[0] ? `, and run ${basename(command[0])} for it` : ''}`,
     omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],

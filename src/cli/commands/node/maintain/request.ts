@@ -23,6 +23,7 @@ import {
 } from '../../../define-command.ts'
 import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
 import { usageError } from '../../../user-error.ts'
+import { reasonOption } from '../kubeconfig-options.ts'
 import { ASK_TIMEOUT, REFUSED_OPTIONS } from './maintain-options.ts'
 import { parseUntil } from './until-option.ts'
 
@@ -272,6 +273,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       allowUnreadyWorkers: flag('allowUnreadyWorkers'),
       skip: givenList(input, 'skip'),
       maxFailed: maxFailedOf(input),
+      reason: reasonOption(input),
     }),
   }
 }

@@ -9,6 +9,7 @@ import { namesOfOngoingGaps } from '../../../../core/nodes/gaps/report-gaps.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import type { SkippedNode } from '../../../../operator/maintain/choose-nodes.ts'
 import type { UnreleasedNode } from '../../../../operator/maintain/node-marks.ts'
+import type { FailedReceiver } from '../../../../operator/maintain/run-notifier.ts'
 import { printResult } from '../../../terminal/live/watch-operation.ts'
 import { SYSTEM_COLUMNS, systemRow } from '../report/run-report.ts'
 import type { Run } from './follow-run.ts'
@@ -31,6 +32,8 @@ export interface RunResult extends NodeChanges {
   /** The nodes from which Kobe could not remove the run's annotations and taints, because the cluster refused the write. */
   readonly unreleased: readonly UnreleasedNode[]
   readonly resumable: boolean
+  /** The receivers of `--notify` that have missed an event. */
+  readonly undelivered?: readonly FailedReceiver[]
 }
 
 function describeOtherCommand({ doneWithOtherCommand: nodes = [], resumable }: RunResult): string[] {

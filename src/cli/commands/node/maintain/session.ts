@@ -10,12 +10,14 @@ import { describeOutcome, mayStillRun } from '../../../../core/maintain/command-
 import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
+import { describeRequest, type RunRequests } from '../../../../core/maintain/requests.ts'
 import { isRetired } from '../../../../core/maintain/retired-nodes.ts'
 import { awaitsUncordon } from '../../../../core/nodes/neighbours/guards.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import type { UnreleasedNode } from '../../../../operator/maintain/node-marks.ts'
 import type { RunLock } from '../../../../operator/maintain/run-lock.ts'
+import type { RunNotifier } from '../../../../operator/maintain/run-notifier.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
 import { requireYes } from '../../../terminal/choose.ts'
@@ -27,6 +29,7 @@ export interface Session {
   readonly request: MaintainRequest
   readonly cluster: UserCluster
   readonly lock: RunLock
+  readonly notifier: RunNotifier
   /** The controller that, when aborted, ends all requests to the cluster, and any credential plugin that is waiting for a login. */
   readonly closing: AbortController
 }
@@ -41,11 +44,24 @@ export async function takeLock({ context: { signal, output }, lock }: Session): 
   const holder = await lock.acquire(signal, (name) =>
     output.hint(`${name} has the lock; waiting to see whether it is still running`),
   )
+  refuseLiveRun(holder)
+}
+
+export function refuseLiveRun(holder: string | undefined): void {
   if (holder !== undefined)
     throw refusal(
       'another run is working on this cluster',
       `${holder} holds the lock`,
-      'wait until it has ended, or stop it there',
+      'wait until it has ended; with --context, `kobe node status` shows it, and `kobe node cancel` stops it',
+    )
+}
+
+export function refuseFrozen({ freezes }: RunRequests): void {
+  if (freezes.length > 0)
+    throw refusal(
+      'runs are frozen in this cluster',
+      freezes.map((freeze) => `frozen ${describeRequest(freeze)}`).join('; '),
+      'ask whoever froze it to run `kobe node unfreeze` with --context; nothing was changed',
     )
 }
 

@@ -50,6 +50,7 @@ export function wayOut(
     '--resume',
     ...retries,
     ...checks,
+    ...wordsOf([['notify', request.given.notify]]),
     ...(request.reportFile === undefined ? [] : ['--report', request.reportFile]),
     ...(request.isConfirmed ? ['--yes'] : []),
   ]
@@ -70,6 +71,13 @@ export function wayOut(
   }
 }
 
+/** Turns parsed options back into the words of a command line. */
+export const wordsOf = (options: readonly [string, unknown][]): string[] =>
+  options.flatMap(([name, value]) => {
+    if (typeof value === 'boolean') return value ? flagOf(name) : flagOf(name).replace('--', '--no-')
+    return [value ?? []].flat().flatMap((one) => [flagOf(name), String(one)])
+  })
+
 /** The options that decide about single nodes or files once, so that the next command line must not repeat them. */
 const SPENT: readonly string[] = ['retry', 'retryChanged', 'assumeDone', 'report']
 
@@ -82,11 +90,7 @@ export function skipLine(request: MaintainRequest, nodes: readonly string[], res
     ...(resumes && !given.scheduled && { resume: true }),
     skip: [...(request.options.skip ?? []), ...nodes],
   }
-  const words = Object.entries(options).flatMap(([name, value]) => {
-    if (resumes && SPENT.includes(name)) return []
-    if (typeof value === 'boolean') return value ? flagOf(name) : flagOf(name).replace('--', '--no-')
-    return [value ?? []].flat().flatMap((one) => [flagOf(name), String(one)])
-  })
+  const words = wordsOf(Object.entries(options).filter(([name]) => !(resumes && SPENT.includes(name))))
   return [`kobe node ${verb}`, ...[...words, ...(command.length > 0 ? ['--', ...command] : [])].map(asTyped)].join(' ')
 }
 

@@ -61,6 +61,16 @@ function checksSection({ checks, from }: RunReport): string[] {
   return rows === undefined ? [] : section('Checks', ['Since', 'Check', 'Node', 'Verdict'], rows)
 }
 
+function partsSection({ parts }: RunReport): string[] {
+  const rows = parts?.map(({ startedAt, user, host, reason = '', overrides = [], requests = [], ended }) => [
+    startedAt,
+    code(`${user} on ${host}`),
+    ...[reason, overrides.join(' '), requests.join('; ')].map(code),
+    ended ?? 'Killed',
+  ])
+  return rows?.length ? section('Parts', ['Began', 'By', 'Reason', 'Overrides', 'Requests', 'End'], rows) : []
+}
+
 function forcedSection({ operation: { forcedPods } }: RunReport): string[] {
   const rows = forcedPods?.map(({ name, budget }) => [code(name), code(budget)])
   return rows === undefined ? [] : section('Deleted despite a disruption budget', ['Pod', 'Budget'], rows)
@@ -75,6 +85,7 @@ export function markdownReport(report: RunReport): string {
     '',
     ...facts(report),
     ...omissions.flatMap((line) => ['', printable(line)]),
+    ...partsSection(report),
     ...section(
       'Nodes',
       ['Node', 'Group', 'Result', 'Began', 'Took', 'Steps'],

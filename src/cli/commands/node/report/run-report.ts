@@ -17,10 +17,22 @@ interface SystemView {
   readonly after: Versions
 }
 
+interface PartView {
+  readonly startedAt: string
+  readonly user: string
+  readonly host: string
+  readonly reason?: string
+  readonly overrides?: readonly string[]
+  readonly requests?: readonly string[]
+  readonly ended?: string
+}
+
 export interface RunReport extends OperationReport {
   /** A summary that says how many nodes are done, and which are not done, were skipped, joined or vanished. */
   readonly counts?: string
   readonly systems?: readonly SystemView[]
+  /** The processes that have worked on the run, in order. */
+  readonly parts?: readonly PartView[]
 }
 
 export const SYSTEM_COLUMNS: readonly string[] = ['Node', 'Rebooted', 'Kernel', 'OS image', 'Runtime', 'Kubelet']

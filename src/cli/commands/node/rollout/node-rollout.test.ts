@@ -171,7 +171,7 @@ demo: Rollout rollout-1 has succeeded, 2/2 done
 describe('what is refused', () => {
   test.each([
     ['another operation holds the cluster', [409, 'cluster_busy'], 11, 'kobe node cancel demo'],
-    ['a maintenance run holds the cluster', [409, 'maintenance_unfinished'], 11, 'wait for that process'],
+    ['a maintenance run holds the cluster', [409, 'maintenance_unfinished'], 11, 'wait for that run'],
     ['settings are not possible', [422, 'settings_refused'], 11, 'fix: '],
     ['the verb is not granted', [403, 'cluster_forbidden'], 3, 'AccessPolicy'],
     ['there is no such cluster', [404, 'cluster_not_found'], 4, 'kobe cluster list'],

@@ -1,9 +1,16 @@
-import { type CommandContext, defineCommand, durationOption, stringOption } from '../../../define-command.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  defineCommand,
+  durationOption,
+  stringOption,
+} from '../../../define-command.ts'
 import { EXIT_ON_FREEZE } from '../../../nodes/begin-operation.ts'
 import { findOperation, type OperationAnswer } from '../../../nodes/find-operation.ts'
 import { printOperation, printOperations } from '../../../nodes/operation-table.ts'
 import { watchOperation } from '../../../terminal/live/watch-operation.ts'
 import { usageError } from '../../../user-error.ts'
+import { RUN_TARGET_OPTIONS, targetsRun } from '../kubeconfig-options.ts'
 import { showFleet } from './fleet-status.ts'
 
 export const nodeStatusCommand = defineCommand({
@@ -15,6 +22,7 @@ export const nodeStatusCommand = defineCommand({
     ['kobe node status', 'operations of all clusters'],
     ['kobe node status prod-1', 'the latest operation of a cluster, node by node'],
     ['kobe node status prod-1 --follow', 'follow it until it ends'],
+    ['kobe node status --context prod', 'the run of `kobe node maintain`, and when each node was patched'],
   ],
   args: [
     {
@@ -29,26 +37,33 @@ export const nodeStatusCommand = defineCommand({
     { flags: '-f, --follow', description: 'follow the operation until it ends' },
     { flags: '--timeout <duration>', description: 'stop following after this long; implies --follow' },
     EXIT_ON_FREEZE,
+    ...RUN_TARGET_OPTIONS,
   ],
   async run(context, input) {
-    const [name] = input.args
-    const timeoutMs = durationOption(input, 'timeout')
-    const isFollowed = input.options.follow === true || timeoutMs !== undefined
-    const fleet = stringOption(input, 'fleet')
-    if (fleet !== undefined) {
-      if (name === undefined && !isFollowed) return await showFleet(context, fleet)
-      throw usageError('--fleet cannot be combined with a name or --follow', 'remove one of them')
-    }
-    if (name === undefined) {
-      if (isFollowed) throw usageError('--follow needs a cluster or an operation', 'name a cluster')
-      return await showAll(context)
-    }
-    const operation = await findOperation(context, name, { orLast: true })
-    const exitOnFreeze = input.options.exitOnFreeze === true
-    if (isFollowed) return await watchOperation(context, { operation, timeoutMs, exitOnFreeze })
-    return await showOne(context, operation)
+    if (!targetsRun(input, ['fleet', 'follow', 'timeout', 'exitOnFreeze'])) return await showOperations(context, input)
+    // The import is lazy because the module pulls in a Kubernetes client, which most commands do not need.
+    return await (await import('../run/run-status.ts')).showRun(context, input)
   },
 })
+
+async function showOperations(context: CommandContext, input: CommandInput): Promise<number | undefined> {
+  const [name] = input.args
+  const timeoutMs = durationOption(input, 'timeout')
+  const isFollowed = input.options.follow === true || timeoutMs !== undefined
+  const fleet = stringOption(input, 'fleet')
+  if (fleet !== undefined) {
+    if (name === undefined && !isFollowed) return await showFleet(context, fleet)
+    throw usageError('--fleet cannot be combined with a name or --follow', 'remove one of them')
+  }
+  if (name === undefined) {
+    if (isFollowed) throw usageError('--follow needs a cluster or an operation', 'name a cluster')
+    return await showAll(context)
+  }
+  const operation = await findOperation(context, name, { orLast: true })
+  const exitOnFreeze = input.options.exitOnFreeze === true
+  if (isFollowed) return await watchOperation(context, { operation, timeoutMs, exitOnFreeze })
+  return await showOne(context, operation)
+}
 
 const SHOWN = '50'
 

@@ -1,0 +1,102 @@
+/** Implements `kobe node status` for the run of a cluster, with nothing but a kubeconfig. */
+
+import { plural } from '../../../../base/plural.ts'
+import { nodesNeedingALook } from '../../../../core/maintain/failures.ts'
+import { describeUser } from '../../../../core/maintain/parts.ts'
+import { finishedCount, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
+import { describeRequest } from '../../../../core/maintain/requests.ts'
+import { renderOperation } from '../../../../core/maintain/run-objects.ts'
+import { operationView } from '../../../../http/operations/operation-view.ts'
+import { systemClock as clock } from '../../../../kube/clock.ts'
+import { isKubeError } from '../../../../kube/errors.ts'
+import { observePresence, type Presence } from '../../../../operator/maintain/run-lock.ts'
+import { readRun, type StoredRun } from '../../../../operator/maintain/run-store.ts'
+import type { CommandContext, CommandInput } from '../../../define-command.ts'
+import { describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
+import { printOperation } from '../../../nodes/operation-table.ts'
+import { printGaps } from '../../../terminal/live/gap-table.ts'
+import { plainMessage } from '../../../terminal/live/operation-view.ts'
+import { withEarlierGaps } from '../maintain/follow-run.ts'
+import { inCluster } from './steer-run.ts'
+
+/** Returns a sentence that says whether the cluster has a run, and whether that is alive. */
+function describeLife(stored: StoredRun | undefined, { live, lastRenewal }: Presence): string {
+  if (stored === undefined) return live ? `A run is starting or ending, in ${live}.` : 'There is no unfinished run.'
+  const { record } = stored
+  const run = record ? `The run ${record.id} of \`kobe node ${verbOf(record)}\`` : 'A run whose record cannot be read'
+  if (live !== undefined) return `${run} is alive, in ${live}.`
+  return `${run} is unfinished, and ${lastRenewal ? `its process has been dead since ${lastRenewal}` : 'is not running'}.`
+}
+
+/** Tells the user of `kobe node check` about a run, whose cordons explain some findings. That user may lack the rights to see it. */
+export async function noteRun({ output, signal }: CommandContext, { client }: UserCluster): Promise<void> {
+  try {
+    const stored = await readRun(client)
+    if (stored) output.note(`kobe: ${describeLife(stored, await observePresence(client, { clock, signal }))}`)
+  } catch (error) {
+    if (!isKubeError(error)) throw error
+  }
+}
+
+function runView(record: RunRecord, { live }: Presence, cluster: UserCluster) {
+  const { metadata, ...draft } = renderOperation(record)
+  const stored = { ...draft, metadata: { ...metadata, name: record.id, uid: '' }, status: record.operation ?? {} }
+  const { remedy: _ofServer, ...operation } = withEarlierGaps(operationView(stored, clock.now()), record)
+  return {
+    name: record.id,
+    command: verbOf(record),
+    alive: live !== undefined,
+    startedAt: record.startedAt,
+    reason: record.options.reason,
+    parts: record.parts ?? [],
+    done: finishedCount(record),
+    total: record.nodes?.length ?? 0,
+    needALook: nodesNeedingALook(record),
+    operation: { ...operation, cluster: cluster.context },
+  }
+}
+
+const UNFREEZE = 'to go on, run `kobe node unfreeze` with the same --context or --kubeconfig'
+
+type RunView = ReturnType<typeof runView>
+
+function printProgress(context: CommandContext, { operation, alive, done, total }: RunView): void {
+  const { output } = context
+  const { ended, phase, message } = operation
+  if (alive && !ended) {
+    printOperation(context, { ...operation, ...(phase === 'Frozen' && { remedy: UNFREEZE }) })
+    return
+  }
+  output.line(`${done} of ${plural(total, 'node')} done.`)
+  if (message) output.say('', `${ended ? 'It ended with' : 'Last seen'}: ${plainMessage(operation)}`)
+  printGaps(output, operation)
+}
+
+function printRun(context: CommandContext, run: RunView): void {
+  const { output } = context
+  const [first, ...later] = run.parts
+  for (const [verb, part] of Object.entries({ Started: first, Resumed: later.at(-1) }))
+    if (part) output.line(`${verb} at ${part.startedAt} by ${describeUser(part)}.`)
+  if (run.reason !== undefined) output.line(`Reason: ${run.reason}`)
+  printProgress(context, run)
+  output.section(
+    ['NEEDS A LOOK', 'WHY'],
+    run.needALook.map(({ node, why }) => [node, why]),
+  )
+}
+
+export const showRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
+  inCluster(context, input, async (cluster) => {
+    const { output, signal } = context
+    const presence = await observePresence(cluster.client, { clock, signal })
+    const stored = await readRun(cluster.client)
+    const run = stored?.record && runView(stored.record, presence, cluster)
+    const { freezes } = presence.requests
+    await output.result({ context: cluster.context, server: cluster.server, run, freezes }, () => {
+      output.line(describeCluster(cluster))
+      output.say('', describeLife(stored, presence))
+      for (const freeze of freezes)
+        output.say('', `Frozen since ${freeze.since || 'an unknown time'}, ${describeRequest(freeze)}`, 'busy')
+      if (run) printRun(context, run)
+    })
+  })
