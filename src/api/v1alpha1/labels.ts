@@ -120,6 +120,8 @@ export const Annotation = {
   maintenanceCordon: `${GROUP}/maintenance-cordon`,
   /** A JSON value on the Lease of `kobe node maintain` and `retire`, with the freezes and the cancellation that people have requested. */
   runRequests: `${GROUP}/run-requests`,
+  /** A JSON value that a Node keeps from its last turn in `kobe node maintain`: when, for how long, by whom, why, and how it ended. */
+  lastMaintenance: `${GROUP}/last-maintenance`,
   /**
    * Marks a Node that `kobe node retire` has finished with. The value is a comma-separated list: `cordon` if the run
    * cordoned the node, `load-balancers` if it took the node out of the load balancers, and `command` if a command ran.

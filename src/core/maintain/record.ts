@@ -74,6 +74,8 @@ export interface RunOptions {
   readonly skip?: readonly string[]
   /** How many failed workers `kobe node maintain` goes on without. */
   readonly maxFailed?: number
+  /** The run chooses only the nodes whose last successful turn is longer ago than this. */
+  readonly olderThan?: string
   /** Why the user has started the run, such as the number of a ticket. */
   readonly reason?: string
 }

@@ -4,6 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { nodeSaysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
 import { failuresOf, withFailures } from '../../core/maintain/failures.ts'
+import { isRecent } from '../../core/maintain/last-turn.ts'
 import { retakenNodes, startedAnew, stuckNodes } from '../../core/maintain/next-night.ts'
 import { isSuspectOfRun, nodesByName } from '../../core/maintain/node-changes.ts'
 import { type Failure, isFinished, isSkipped, type RunRecord } from '../../core/maintain/record.ts'
@@ -84,7 +85,8 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
   const { record } = store
   if (plan.refused !== undefined) return { plan, skipped: [] }
   const byName = nodesByName(nodes)
-  const selected = [...new Set([...nodesOfPlan(plan), ...record.commands.keys()])]
+  const recent = new Set(nodes.filter((node) => isRecent(record, node)).map(({ metadata }) => metadata.name))
+  const selected = [...new Set([...nodesOfPlan(plan).filter((name) => !recent.has(name)), ...record.commands.keys()])]
   const isExcluded = ({ metadata: { name, annotations } }: Node): boolean =>
     record.commands.has(name) ||
     isSkipped(record, name) ||
@@ -99,5 +101,8 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
     ...failuresOf(record).filter(([name]) => chosen.includes(name)),
     ...unanswered.map(({ node, why }): [string, Failure] => [node, { why, turn: 'None' }]),
   ])
-  return { plan: dropped.size + unanswered.length > 0 ? await runner.plan(signal) : plan, skipped: unneeded }
+  return {
+    plan: recent.size + dropped.size + unanswered.length > 0 ? await runner.plan(signal) : plan,
+    skipped: unneeded,
+  }
 }

@@ -42,8 +42,10 @@ import { keepOwnerMark } from './node-marks.ts'
 import { mirrorFreezes, startPrivateHost } from './private-host.ts'
 import { checkRunner, type RunnerChecks } from './runner-checks.ts'
 import { storedTimeline, withTimeline } from './stored-timeline.ts'
+import { type TurnStore, TurnWriter } from './turn-writer.ts'
 
 interface OperationRunnerOptions extends CommandProviderOptions {
+  readonly store: CommandProviderOptions['store'] & TurnStore
   /** The client of the cluster whose nodes are maintained. */
   readonly target: KubeClient
   readonly clientAt: ClientAt
@@ -67,6 +69,7 @@ export class OperationRunner {
   readonly provider: CommandProvider
   readonly #options: OperationRunnerOptions
   readonly #deps: ControllerDeps
+  readonly #turns: TurnWriter
   readonly #closeHost: () => Promise<void>
   readonly #halting = new AbortController()
   readonly #closing = new AbortController()
@@ -103,6 +106,7 @@ export class OperationRunner {
     const { target, clientAt, clock, log } = options
     this.#options = options
     this.#closeHost = close
+    this.#turns = new TurnWriter(options.store, clock)
     this.provider = createCommandProvider(options)
     // IMPORTANT: the run's record must be saved in the cluster before any write that relies on it. Until the controller
     // starts, all writes are dry runs, which need no record.
@@ -217,16 +221,21 @@ export class OperationRunner {
     await keepOwnerMark(session.client, session.nodes.list(), store.record, clock.now())
     if (session.isCurrent()) await this.provider.pollLeases(session)
     this.#announce()
-    await this.copyTimeline()
+    await this.keepTurns(false)
   }
 
-  /** Copies the timeline into the run's record if the work on more nodes has ended since the last copy. */
-  async copyTimeline(): Promise<void> {
+  /**
+   * Stores the turns that have ended, on their nodes and in the record's timeline. `isOver` says that this process takes
+   * no further node.
+   * @throws KubeError if a request to the cluster fails
+   */
+  async keepTurns(isOver: boolean): Promise<void> {
     const { store } = this.#options
+    if (this.#session && this.operation) await this.#turns.write(this.#session, this.operation, isOver)
     const timeline = await this.timeline()
-    if (timeline === undefined || timeline.ended.length === this.#copiedTurns) return
+    if (timeline === undefined || (timeline.ended.length === this.#copiedTurns && !isOver)) return
     this.#copiedTurns = timeline.ended.length
-    store.record = withTimeline(store.record, timeline)
+    store.record = withTimeline(store.record, timeline, isOver ? 'ended' : 'working')
   }
 
   /** Makes the caches list the cluster again. The controller takes no action until they have done so. */
@@ -245,6 +254,7 @@ export class OperationRunner {
     if (needsCopy(store.record, statuses, isDue)) {
       this.#copiedAt = clock.monotonic()
       store.record = withStatuses(store.record, statuses)
+      this.#turns.noteStarts()
     }
     return store.save()
   }

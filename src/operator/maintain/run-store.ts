@@ -3,18 +3,28 @@
 import { hash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createKeyedQueue } from '../../base/keyed-queue.ts'
-import { RUN_OBJECT, type RunRecord } from '../../core/maintain/record.ts'
+import { type CommandRecord, RUN_OBJECT, type RunRecord } from '../../core/maintain/record.ts'
+import { fromStored, rememberedEntry, type StoredRecord, toStored } from '../../core/maintain/stored-record.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { isKubeError, KubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
+import { listNodes } from './node-marks.ts'
 import type { RunLock } from './run-lock.ts'
 
 /**
  * The ConfigMap key for each format of the record. A retirement has its own key, because an earlier release would
- * otherwise resume it as a maintenance and expect its nodes to come back.
+ * otherwise resume it as a maintenance and expect its nodes to come back. For the same reason, `current` is the key of
+ * a record from which such a release would take a finished or skipped node for one that is due.
  */
-const KEYS = { maintenance: 'run.v1.json', retirement: 'retire.v1.json' }
+const KEYS = { maintenance: 'run.v1.json', retirement: 'retire.v1.json', current: 'run.v2.json' }
+
+const UNKNOWN_WRITER = 'an unknown process'
+
+function keyOf({ onNodes, failures, options: { skip, retirement } }: StoredRecord): string {
+  if (onNodes ?? failures ?? skip) return KEYS.current
+  return retirement ? KEYS.retirement : KEYS.maintenance
+}
 
 export interface StoredRun {
   readonly object: ConfigMap
@@ -22,20 +32,29 @@ export interface StoredRun {
   readonly record: RunRecord | undefined
   /** The identity of the process that last wrote the record. */
   readonly writer: string
+  /** The entries of `record.commands` that came from the nodes. */
+  readonly remembered: ReadonlyMap<string, CommandRecord>
 }
 
 export async function readRun(client: KubeClient): Promise<StoredRun | undefined> {
   const object = await getIfPresent(client, CONFIG_MAPS, RUN_OBJECT)
   if (object === undefined) return undefined
-  const { sha256, writer = 'an unknown process', ...records } = object.data ?? {}
-  const text = records[KEYS.maintenance] ?? records[KEYS.retirement] ?? ''
-  const parsed = sha256 === hash('sha256', text) ? JSON.parse(text) : undefined
-  return { object, writer, record: parsed && { ...parsed, commands: new Map(Object.entries(parsed.commands)) } }
+  const { sha256, writer = UNKNOWN_WRITER, ...records } = object.data ?? {}
+  const text = records[KEYS.current] ?? records[KEYS.maintenance] ?? records[KEYS.retirement] ?? ''
+  const stored: StoredRecord | undefined = sha256 === hash('sha256', text) ? JSON.parse(text) : undefined
+  const nodes = stored?.onNodes ? await listNodes(client) : []
+  const remembered = nodes.flatMap((node) => {
+    const entry = stored && rememberedEntry(stored, node)
+    return entry ? [[node.metadata.name, entry] as const] : []
+  })
+  return { object, writer, record: stored && fromStored(stored, nodes), remembered: new Map(remembered) }
 }
 
 export class RunStore {
   /** The current record. It may be newer than the copy in the cluster until `save` resolves. */
   record: RunRecord
+  /** The entries of finished nodes that those nodes have themselves, and that are therefore not written. */
+  readonly remembered: Map<string, CommandRecord>
   readonly #client: KubeClient
   readonly #lock: RunLock
   #object: ConfigMap | undefined
@@ -44,6 +63,7 @@ export class RunStore {
 
   constructor(client: KubeClient, lock: RunLock, record: RunRecord, stored: StoredRun | undefined) {
     this.record = record
+    this.remembered = new Map(stored?.remembered)
     this.#client = client
     this.#lock = lock
     this.#object = stored?.object
@@ -80,9 +100,9 @@ export class RunStore {
     this.#requireLock()
     const { record } = this
     if (record === this.#saved) return
-    const text = JSON.stringify({ ...record, commands: Object.fromEntries(record.commands) })
-    const key = record.options.retirement ? KEYS.retirement : KEYS.maintenance
-    const data = { [key]: text, sha256: hash('sha256', text), writer: this.#lock.identity }
+    const stored = toStored(record, this.remembered)
+    const text = JSON.stringify(stored)
+    const data = { [keyOf(stored)]: text, sha256: hash('sha256', text), writer: this.#lock.identity }
     try {
       this.#object = await (this.#object === undefined
         ? this.#client.create(CONFIG_MAPS, { metadata: RUN_OBJECT, data })
@@ -99,8 +119,9 @@ export class RunStore {
 
   async #reread(): Promise<void> {
     if (this.#saved === undefined) return
-    const stored = await readRun(this.#client)
-    if (stored?.writer === this.#lock.identity) this.#object = stored.object
-    else this.#lock.lost = stored === undefined ? 'its record was removed' : `${stored.writer} has taken it over`
+    const object = await getIfPresent(this.#client, CONFIG_MAPS, RUN_OBJECT)
+    const writer = object?.data?.['writer'] ?? UNKNOWN_WRITER
+    if (writer === this.#lock.identity) this.#object = object
+    else this.#lock.lost = object === undefined ? 'its record was removed' : `${writer} has taken it over`
   }
 }

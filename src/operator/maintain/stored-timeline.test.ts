@@ -32,10 +32,14 @@ function timelineOf(nodes: number): Timeline {
 }
 
 test('the record holds a turn for each node of the largest run', () => {
-  expect(storedTimeline(withTimeline(RECORD, timelineOf(MAX_NODES)))?.ended).toHaveLength(MAX_NODES)
+  expect(storedTimeline(withTimeline(RECORD, timelineOf(MAX_NODES), 'ended'))?.ended).toHaveLength(MAX_NODES)
 })
 
-test('a timeline that outgrows the record does not remove its first part', () => {
-  const first = timelineOf(10)
-  expect(storedTimeline(withTimeline(withTimeline(RECORD, first), timelineOf(2 * MAX_NODES)))).toEqual(first)
-})
+test.each(['working', 'ended'] as const)(
+  'a timeline that outgrows the record does not remove its first part: %s',
+  (when) => {
+    const first = timelineOf(10)
+    const long = timelineOf(when === 'ended' ? 2 * MAX_NODES : 200)
+    expect(storedTimeline(withTimeline(withTimeline(RECORD, first, when), long, when))).toEqual(first)
+  },
+)

@@ -1,6 +1,10 @@
 /** `kobe node maintain` with `--skip`, `--max-failed` and `--scheduled`, on the virtual clock. */
 import { expect, test } from 'vitest'
-import type { CommandOutcome, RunOptions } from '../../../src/core/maintain/record.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
+import { nodesNeedingALook } from '../../../src/core/maintain/failures.ts'
+import { lastTurnOf } from '../../../src/core/maintain/last-turn.ts'
+import { type CommandOutcome, RUN_OBJECT, type RunOptions } from '../../../src/core/maintain/record.ts'
+import { readRun } from '../../../src/operator/maintain/run-store.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import { type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
 import { runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
@@ -121,6 +125,31 @@ test('the last Ready pod of a pair stays while the other one is on a dead node',
     },
   ))
 
+test('--older-than takes the nodes without a recent success', () =>
+  inCluster(FIVE, async ({ run, cell }) => {
+    await run({ options: { skip: [worker(2)] } })
+    expect((await run({ options: { olderThan: '1h' } })).ran).toEqual([worker(2)])
+    await cell.clock.advance(MINUTE_MS)
+    expect((await run({ options: { olderThan: '1m' } })).ran).toHaveLength(5)
+  }))
+
+test('the record does not grow with the finished nodes, and a killed run repeats none of them', () =>
+  inCluster({ ...FIVE, chosen: 8 }, async ({ run, cell }) => {
+    let most = 0
+    cell.api.listeners.push(({ object: { kind, metadata, data } }) => {
+      const text =
+        kind === 'ConfigMap' && metadata.name === RUN_OBJECT.name && (data['run.v2.json'] ?? data['run.v1.json'])
+      if (text) most = Math.max(most, Object.keys(JSON.parse(text).commands).length)
+    })
+    const killed = await run({ diesWhen: ({ counts }) => counts?.done === 6 })
+    expect(most).toBeLessThanOrEqual(2)
+    // One node loses its annotation, and with it the details of its turn.
+    cell.patchNode(killed.ran[0], { metadata: { annotations: { [Annotation.lastMaintenance]: 'null' } } })
+    const resumed = await run()
+    expect([...killed.ran, ...resumed.ran].toSorted().join()).toBe(workers(8).join())
+    expect(resumed.phase).toBe('Succeeded')
+  }))
+
 const BLOCKED = deployment('vault', 1, { homes: [4], budget: { name: 'vault', spec: { maxUnavailable: 0 } } })
 
 test('without --only-if, a schedule starts anew once only a blocked node is left', () =>
@@ -152,5 +181,17 @@ test('in a week of nights, three bad nodes keep no patch from any other node', {
       expect(new Set(ran).size).toBe(ran.length)
       await cell.clock.advance(MINUTE_MS)
     }
+    // This is the list that `kobe node status` prints.
+    const { record } = (await readRun(cell.api.client())) ?? {}
+    expect(record && nodesNeedingALook(record)).toEqual([
+      { node: blocked, why: expect.stringContaining('vault') },
+      { node: failing, why: 'its command exited with 1' },
+      { node: dying, why: '--only-if exited with 255' },
+    ])
+    const outcomes = workers(20).map((name) => [name, lastTurnOf(cell.node(name))?.outcome])
+    expect(outcomes.filter(([, outcome]) => outcome !== 'Succeeded')).toEqual([
+      [blocked, 'Failed'],
+      [failing, 'Failed'],
+    ])
   })
 })

@@ -28,11 +28,14 @@ echo "$KOBE_NODE" >>ran
 if [ -e "$KOBE_NODE.sh" ]; then . "./$KOBE_NODE.sh"; fi
 `
 
-/** Whatever Kobe has left in the cluster, and all cordons. */
+/** Whatever Kobe has left in the cluster, and all cordons. A node is meant to keep the record of its last turn. */
 export async function leftoversIn(client: KubeClient): Promise<string[]> {
   const onNodes = (await client.list(NODES)).items.flatMap(({ metadata: { name, labels, annotations }, spec }) =>
     [...Object.keys({ ...labels, ...annotations }), ...(spec?.taints ?? []).map(({ key }) => key)]
-      .filter((key) => /^kobe\.kunobi\.ninja|scale-down-disabled|exclude-from/.test(key))
+      .filter(
+        (key) =>
+          /^kobe\.kunobi\.ninja|scale-down-disabled|exclude-from/.test(key) && key !== Annotation.lastMaintenance,
+      )
       .concat(spec?.unschedulable ? ['cordon'] : [])
       .map((key) => `${name}: ${key}`),
   )

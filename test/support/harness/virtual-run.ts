@@ -69,7 +69,7 @@ async function reboot({ api, clock }: RunWorld, name: string): Promise<CommandOu
 
 function firstRecord({ api, clock }: RunWorld, { options, selector }: VirtualRun): RunRecord {
   return {
-    id: 'maintain-test',
+    id: `maintain-${clock.now()}`,
     startedAt: new Date(clock.now()).toISOString(),
     options: { ...RUN_DEFAULTS, settleTime: '0s', ...options },
     selection: { groups: ['workers'], restart: { when: 'Always' }, ...(selector && { selector }) },
@@ -164,6 +164,8 @@ export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
   if (runner.isOver) {
     store.record = withFinishedNodes(store.record, api.all(NODES))
     await driven(world, runner.halt())
+    await runner.save()
+    await runner.keepTurns(true)
     await runner.save()
     const isFinal = result.phase === 'Succeeded'
     await releaseNodes(target, api.all(NODES), { record: store.record, isFinal, now: clock.now() })

@@ -4,9 +4,11 @@ import type { Node } from '../../../../api/builtin/node.ts'
 import { isControlNode } from '../../../../api/node-facts.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
+import { elapsed } from '../../../../base/short-duration.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from '../../../../core/maintain/changed-command.ts'
+import { usualTurn } from '../../../../core/maintain/last-turn.ts'
 import { hasRebootedSinceFinished, isChosen } from '../../../../core/maintain/node-changes.ts'
-import { MAX_NODES, type RunRecord } from '../../../../core/maintain/record.ts'
+import { MAX_NODES, type RunRecord, wayOfRun } from '../../../../core/maintain/record.ts'
 import { valuesOf, valuesProblem } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import { lateRebootOf } from '../../../../core/nodes/state/command.ts'
@@ -139,6 +141,21 @@ export function completePlan(planned: Planned): RolloutPlan {
   const notes = planned.record.options.retirement
     ? plan.notes
     : [...plan.notes, locks, ...secondTurns(planned.record), ...formerCommands(planned.record)]
-  const basis = planned.record.options.retirement?.hasCommand === false ? 'how fast the pods start' : 'the command'
-  return omitUndefined({ ...plan, refused, notes, estimateBasis: `it depends on ${basis}` })
+  return omitUndefined({ ...withEstimate(planned), refused, notes })
+}
+
+/** The planner knows no earlier operation of a command line, so the estimate comes from what the nodes remember. */
+function withEstimate({ plan, record: { options }, nodes }: Planned): RolloutPlan {
+  const usual = wayOfRun(options) === 'Maintain' ? usualTurn(nodes) : undefined
+  if (usual === undefined) {
+    const basis = options.retirement?.hasCommand === false ? 'how fast the pods start' : 'the command'
+    return { ...plan, estimateBasis: `it depends on ${basis}` }
+  }
+  const { estimateUnknown: _known, ...rest } = plan
+  return {
+    ...rest,
+    batches: plan.batches.map((batch) => ({ ...batch, estimateMs: usual.ms })),
+    estimateMs: plan.batches.length * usual.ms,
+    estimateBasis: `${elapsed(usual.ms)} a node, as in ${usual.run}`,
+  }
 }

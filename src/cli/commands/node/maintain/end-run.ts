@@ -91,10 +91,12 @@ interface CleanedUp {
 async function cleanUp(run: Run, ended: OperationView | undefined): Promise<CleanedUp> {
   const { cluster, runner, store, lock } = run
   const client = leaderClient(cluster.client, () => !lock.isHeld)
-  const nodes = await listNodes(client)
-  store.record = withFinishedNodes(store.record, nodes)
-  await runner.copyTimeline()
+  store.record = withFinishedNodes(store.record, await listNodes(client))
   await runner.save()
+  await runner.keepTurns(true)
+  await runner.save()
+  // The nodes are listed again, because their release is fenced by versions that the annotations have just changed.
+  const nodes = await listNodes(client)
   const { record } = store
   const cordoned = cordonedNodes(nodes, record)
   const isUntouched =

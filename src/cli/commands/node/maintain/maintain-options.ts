@@ -158,6 +158,10 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
   ...budgetOptions('1'),
   ...SELECTOR_OPTIONS,
+  {
+    flags: '--older-than <duration>',
+    description: 'only nodes that no run has maintained successfully for this long, such as 30d',
+  },
   repeated('--if-condition <type>', 'only nodes where this condition is True, or that request a restart'),
   repeated('--if-annotation <key>', 'only nodes with this annotation, or that request a restart'),
   { flags: '--force', description: 'also evict pods without a controller, as in drain.force' },

@@ -274,6 +274,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       skip: givenList(input, 'skip'),
       maxFailed: maxFailedOf(input),
       reason: reasonOption(input),
+      olderThan: durationText(input, 'olderThan'),
     }),
   }
 }

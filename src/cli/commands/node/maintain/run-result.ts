@@ -1,6 +1,7 @@
 /** Prints the summary at the end of `kobe node maintain` or `kobe node retire`. */
 
 import { plural } from '../../../../base/plural.ts'
+import { someOf } from '../../../../base/some-of.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import { mayStillRun } from '../../../../core/maintain/command-stage.ts'
 import type { NodeChanges } from '../../../../core/maintain/node-changes.ts'
@@ -117,12 +118,12 @@ function printStillCordoned({ context, store }: Run, result: RunResult, ended: O
 }
 
 /**
- * Prints the kernel, OS, runtime and kubelet versions of the nodes. The table is too wide for most terminals, so a
- * terminal gets one sentence for each set of nodes with the same versions.
+ * Prints the kernel, OS, runtime and kubelet versions, with one sentence for each set of nodes that have the same. The
+ * largest set is only counted, because it is the others that need a look. `-o wide` prints a row for every node.
  */
-function printSystems({ output, terminal, format }: Run['context'], { systems }: RunResult): void {
+function printSystems({ output, format }: Run['context'], { systems }: RunResult): void {
   const rows = systems.map(systemRow)
-  if (terminal === undefined || format === 'wide') {
+  if (format === 'wide') {
     output.section(
       SYSTEM_COLUMNS.map((title) => title.toUpperCase()),
       rows,
@@ -131,7 +132,14 @@ function printSystems({ output, terminal, format }: Run['context'], { systems }:
   }
   const sentenceOf = ([, rebooted, kernel, image, runtime, kubelet]: readonly string[]): string =>
     `${rebooted === 'yes' ? 'rebooted' : 'not rebooted'}; kernel ${kernel}, ${image}, ${runtime}, kubelet ${kubelet}`
+  const sets = [...Map.groupBy(rows, sentenceOf)].sort(([, a], [, b]) => b.length - a.length)
   if (rows.length > 0) output.line()
-  for (const [sentence, same] of Map.groupBy(rows, sentenceOf))
-    output.say('', `${same.map(([node]) => node).join(', ')}: ${sentence}`, 'faint')
+  for (const [at, [sentence, same]] of sets.entries()) {
+    const names = same.map(([node = '']) => node)
+    const isCounted = at === 0 && names.length > MAX_USUAL_NAMES
+    output.say('', `${isCounted ? plural(names.length, 'node') : someOf(names, MAX_NAMES)}: ${sentence}`, 'faint')
+  }
 }
+
+const MAX_USUAL_NAMES = 3
+const MAX_NAMES = 20

@@ -1,7 +1,11 @@
 /** Implements `kobe node status` for the run of a cluster, with nothing but a kubeconfig. */
 
+import type { Node } from '../../../../api/builtin/node.ts'
+import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { plural } from '../../../../base/plural.ts'
+import { elapsed } from '../../../../base/short-duration.ts'
 import { nodesNeedingALook } from '../../../../core/maintain/failures.ts'
+import { type LastTurn, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
 import { finishedCount, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
 import { describeRequest } from '../../../../core/maintain/requests.ts'
@@ -9,11 +13,13 @@ import { renderOperation } from '../../../../core/maintain/run-objects.ts'
 import { operationView } from '../../../../http/operations/operation-view.ts'
 import { systemClock as clock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
+import { listNodes } from '../../../../operator/maintain/node-marks.ts'
 import { observePresence, type Presence } from '../../../../operator/maintain/run-lock.ts'
 import { readRun, type StoredRun } from '../../../../operator/maintain/run-store.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'
 import { describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { printOperation } from '../../../nodes/operation-table.ts'
+import { since } from '../../../terminal/live/elapsed.ts'
 import { printGaps } from '../../../terminal/live/gap-table.ts'
 import { plainMessage } from '../../../terminal/live/operation-view.ts'
 import { withEarlierGaps } from '../maintain/follow-run.ts'
@@ -85,6 +91,26 @@ function printRun(context: CommandContext, run: RunView): void {
   )
 }
 
+function nodeView(node: Node) {
+  const { command: _ofRun, ...turn } = lastTurnOf(node) ?? {}
+  return { name: node.metadata.name, ...(turn as Partial<LastTurn>) }
+}
+
+/** Lists the nodes that have waited longest for a success first. */
+function printNodes({ output }: CommandContext, nodes: readonly ReturnType<typeof nodeView>[]): void {
+  const ago = (time: string | undefined): string | undefined => time && `${since(time, clock.now())} ago`
+  const rows = nodes
+    .toSorted((a, b) => (a.succeededAt ?? '').localeCompare(b.succeededAt ?? '') || compareNaturally(a.name, b.name))
+    .map(({ name, succeededAt, outcome, time, seconds, run, user, reason }) => [
+      name,
+      ago(succeededAt) ?? 'none',
+      ...[outcome, ago(time), seconds === undefined ? undefined : elapsed(seconds * 1000), run, user, reason].map(
+        (cell) => cell ?? '-',
+      ),
+    ])
+  output.section(['NODE', 'LAST SUCCESS', 'LAST TURN', 'ENDED', 'TOOK', 'RUN', 'BY', 'REASON'], rows)
+}
+
 export const showRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const { output, signal } = context
@@ -92,11 +118,13 @@ export const showRun = (context: CommandContext, input: CommandInput): Promise<u
     const stored = await readRun(cluster.client)
     const run = stored?.record && runView(stored.record, presence, cluster)
     const { freezes } = presence.requests
-    await output.result({ context: cluster.context, server: cluster.server, run, freezes }, () => {
+    const nodes = (await listNodes(cluster.client)).map(nodeView)
+    await output.result({ context: cluster.context, server: cluster.server, run, freezes, nodes }, () => {
       output.line(describeCluster(cluster))
       output.say('', describeLife(stored, presence))
       for (const freeze of freezes)
         output.say('', `Frozen since ${freeze.since || 'an unknown time'}, ${describeRequest(freeze)}`, 'busy')
       if (run) printRun(context, run)
+      printNodes(context, nodes)
     })
   })

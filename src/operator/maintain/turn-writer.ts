@@ -1,0 +1,77 @@
+/** Writes the outcome of each node's turn to that node, where it outlasts the run. */
+
+import { NODES, type Node } from '../../api/builtin/node.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import type { ClusterSession } from '../../controllers/cluster/sessions.ts'
+import { isRefusal } from '../../controllers/cluster/write-node.ts'
+import { recordAtNode } from '../../controllers/node-operation/node-events.ts'
+import { type LastTurn, planLastTurns } from '../../core/maintain/last-turn.ts'
+import type { CommandRecord, RunRecord } from '../../core/maintain/record.ts'
+import { momentOf } from '../../core/nodes/state/run-facts.ts'
+import { note } from '../../core/nodes/state/step.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { isKubeError } from '../../kube/errors.ts'
+
+export interface TurnStore {
+  record: RunRecord
+  readonly remembered: Map<string, CommandRecord>
+}
+
+export class TurnWriter {
+  readonly #store: TurnStore
+  readonly #clock: Clock
+  readonly #starts = new Map<string, number>()
+  readonly #written = new Map<string, LastTurn>()
+  #current: ReadonlySet<string> = new Set()
+
+  constructor(store: TurnStore, clock: Clock) {
+    this.#store = store
+    this.#clock = clock
+  }
+
+  /** Notes when the nodes in progress began. It has to be called at least once during each turn. */
+  noteStarts(): void {
+    const { batch } = this.#store.record.cluster?.operation ?? {}
+    for (const { name, startedAt } of batch?.nodes ?? []) {
+      const start = momentOf(startedAt ?? batch?.startedAt, 0)
+      // The entry of a window's oldest node loses its own start, so only the first sight of a turn counts.
+      if (!this.#current.has(name)) this.#starts.set(name, start)
+    }
+    this.#current = new Set(batch?.nodes.map(({ name }) => name))
+  }
+
+  /** @throws KubeError if a write fails, unless the cluster refuses it */
+  async write(session: ClusterSession, operation: NodeOperation, isOver: boolean): Promise<void> {
+    const turns = { starts: this.#starts, written: this.#written, isOver, now: this.#clock.now() }
+    for (const [node, turn] of planLastTurns(this.#store.record, session.nodes.list(), turns)) {
+      const { name } = node.metadata
+      if ((await annotate(session, node, turn)) && turn.command) this.#store.remembered.set(name, turn.command)
+      else this.#store.remembered.delete(name)
+      this.#written.set(name, turn)
+      if (turn.outcome !== 'Suspect') continue
+      const message = `${name} is suspect, and should stay cordoned until it is repaired: ${turn.cause ?? 'its command has probably broken it'}`
+      recordAtNode({ operation, session, isRun: true }, name, note(NodeReason.NodeSuspect, message, 'Warning'))
+    }
+  }
+}
+
+/**
+ * Returns false if the node is gone or the cluster refuses the annotation, in which case the run's record keeps the
+ * entry. Only the UID is a precondition, because nothing else about the node has decided this write.
+ */
+async function annotate(
+  { client }: ClusterSession,
+  { metadata: { name, uid } }: Node,
+  turn: LastTurn,
+): Promise<boolean> {
+  const body = { metadata: { uid, annotations: { [Annotation.lastMaintenance]: JSON.stringify(turn) } } }
+  try {
+    await client.patch(NODES, { name }, { type: 'merge', body })
+    return true
+  } catch (error) {
+    if (isRefusal(error) || isKubeError(error, 'NotFound', 'Conflict')) return false
+    throw error
+  }
+}
