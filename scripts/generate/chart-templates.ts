@@ -63,6 +63,8 @@ function crdTemplates(): [string, string][] {
 }
 
 function rbacTemplate(file: string): [string, string][] {
+  // The account of `kobe node maintain` has nothing to do with the operator.
+  if (file === 'maintain.yaml') return []
   const manifests = parseAllDocuments(readFileSync(join(RBAC, file), 'utf8'))
     .map((document): Manifest => document.toJS())
     .filter(({ kind }) => /Role|AdmissionPolicy/.test(kind ?? ''))

@@ -14,7 +14,9 @@ export const operatorRights: Generator = {
   name: 'operator-rights',
   run() {
     const read = (...path: string[]) => readFileSync(join(DEPLOY, ...path), 'utf8')
-    const files = readdirSync(join(DEPLOY, 'rbac')).sort()
+    const files = readdirSync(join(DEPLOY, 'rbac'))
+      .filter((file) => file !== 'maintain.yaml')
+      .sort()
     // The lines of the template that Helm fills in are no part of a rule.
     const stateless = read('chart', 'templates', 'service-account.yaml').replace(/^.*\{\{.*\n/gm, '')
     const sets = [...files.map((file) => [basename(file, '.yaml'), read('rbac', file)]), ['stateless', stateless]]

@@ -11,12 +11,12 @@ const REAL_PODS = 'src/{core/dns,embedded-kubernetes/{workload-controllers,clust
 export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   nodes: [
     'src/core/{nodes,node-jobs,drain,placement}/**',
-    'examples/{checks/*,kubeadm/*,managed-cluster-kubeadm.yaml}',
+    'examples/{checks/*,kubeadm/*,maintain-cronjob.yaml,managed-cluster-kubeadm.yaml}',
     'src/controllers/{cluster,node-operation,rotation}/**',
     'src/providers/{command,etcd,reboot,webhook}/**',
     'src/{core,operator,cli/commands/node}/maintain/**',
     'src/net/etcd*',
-    'deploy/rbac/{nodes,reboot}.yaml',
+    'deploy/rbac/{maintain,nodes,reboot}.yaml',
   ],
   autoscalers: [
     'src/core/{nodes,drain,placement}/**',

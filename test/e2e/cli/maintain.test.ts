@@ -1,6 +1,6 @@
 /** `kobe node maintain` from the built package, on simulated nodes. The tests mostly wait, so they run side by side. */
 import { beforeAll, describe, expect, test } from 'vitest'
-import { parseAllDocuments, stringify } from 'yaml'
+import { stringify } from 'yaml'
 import { LEASES, NODE_LEASE_NAMESPACE } from '../../../src/api/builtin/coordination.ts'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
@@ -17,11 +17,12 @@ import {
   createMaintainer,
   expectEnd,
   expectFinished,
+  grantRunRoles,
   installCli,
   leftOutOfService,
   startMaintainWorld,
 } from '../../support/harness/maintain-world.ts'
-import { blocksOf, commandsOutside, expectPrinted } from '../../support/harness/manual.ts'
+import { commandsOutside, expectPrinted } from '../../support/harness/manual.ts'
 import { pinnedTo, RESTART, startServicesWorld, WORKERS } from '../../support/harness/services-world.ts'
 import { needs } from '../../support/needs.ts'
 import { until } from '../../support/run.ts'
@@ -426,7 +427,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
   })
 
   test.runIf(needs('kubectl'))(
-    'the roles of the reference are enough, also with a token that is replaced meanwhile',
+    'the shipped roles are enough, also with a token that is replaced meanwhile',
     async () => {
       await using world = await startMaintainWorld(cli)
       const { sim, config } = world
@@ -448,17 +449,15 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
         'create pods/eviction',
         'get leases.coordination.k8s.io in kube-node-lease',
       )
-      async function grantRolesOf(page: string): Promise<void> {
-        const roles = blocksOf(page).find(({ lines }) => lines[0]?.includes('rbac.authorization.k8s.io'))!
-        for (const role of parseAllDocuments(roles.lines.join('\n')).map((document) => document.toJS())) {
-          const subjects = [{ kind: 'ServiceAccount', name: 'maintainer', namespace: 'default' }]
-          const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: role.kind, name: role.metadata.name }
-          await sim.apply(role, { ...role, kind: `${role.kind}Binding`, rules: undefined, subjects, roleRef })
-        }
-      }
-      await grantRolesOf('docs/reference/node-maintain.md')
-      await expectEnd(world.maintain('--make-room', files), 3, 'create jobs.batch in kube-system')
-      await grantRolesOf('docs/reference/autoscalers.md')
+      await grantRunRoles(sim, 'maintainer')
+      await expectEnd(
+        world.maintain('--make-room', files),
+        3,
+        'create jobs.batch in kube-system',
+        'deploy/rbac/maintain.yaml',
+      )
+      const room = 'create rolebinding room --clusterrole kobe-maintain-make-room --serviceaccount default:maintainer'
+      await sim.kubectl('-n', 'kube-system', ...room.split(' '))
       await expectEnd(world.maintain('--make-room --room-namespace typo --dry-run'), 11, 'namespaces "typo" not found')
       world.script('worker-2', 'hold')
       const run = world.maintain('--make-room', files)

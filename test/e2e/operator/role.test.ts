@@ -83,7 +83,7 @@ const documents = (): Any[] =>
     // Members and restarts need a real cluster: test/release/backends/k3s/contract.test.ts and real-nodes.test.ts use those rights.
     .filter((name) => !['kustomization.yaml', 'members.yaml', 'reboot.yaml', 'start-first.yaml'].includes(name))
     // test/release/capi, test/release/backends/velero, test/cluster/backends/vkobe and test/e2e/cli/maintain use these.
-    .filter((name) => !/^(cluster-api|velero|vkobe|make-room)/.test(name))
+    .filter((name) => !/^(cluster-api|velero|vkobe|make-room|maintain)/.test(name))
     .flatMap((name) => parseAllDocuments(readFileSync(join(RBAC, name), 'utf8')).map((document) => document.toJS()))
 
 async function apply(client: KubeClient, object: Any): Promise<void> {

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { expect } from 'vitest'
-import { parse, stringify } from 'yaml'
+import { parse, parseAllDocuments, stringify } from 'yaml'
 import { DAEMON_SETS, DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
@@ -16,7 +16,7 @@ import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
-import { NODE, type Running, start, until } from '../run.ts'
+import { NODE, ROOT, type Running, start, until } from '../run.ts'
 import { installPackage } from './built-package.ts'
 import { EMBEDDED_HOST } from './host-under-test.ts'
 import { startSim } from './simulation/sim.ts'
@@ -167,6 +167,15 @@ export type MaintainRun = ReturnType<MaintainWorld['shell']>
 export async function installCli() {
   const project = mkdtempSync(join(tmpdir(), 'kobe-maintain-package-'))
   return { project, cli: await installPackage(project), [Symbol.dispose]: () => rmSync(project, { recursive: true }) }
+}
+
+/** Applies deploy/rbac/maintain.yaml, and adds these ServiceAccounts of the namespace `default` to its bindings. */
+export async function grantRunRoles(sim: MaintainWorld['sim'], ...accounts: string[]): Promise<void> {
+  const added = accounts.map((name) => ({ kind: 'ServiceAccount', name, namespace: 'default' }))
+  const objects = parseAllDocuments(readFileSync(join(ROOT, 'deploy/rbac/maintain.yaml'), 'utf8')).map((one) =>
+    one.toJS(),
+  )
+  await sim.apply(...objects.map((one) => (one.subjects ? { ...one, subjects: [...one.subjects, ...added] } : one)))
 }
 
 export async function expectEnd(

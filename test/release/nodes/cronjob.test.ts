@@ -1,0 +1,76 @@
+/** The example CronJob with the shipped account, on real kubelets that serve requests. Only its image and its script are replaced. */
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { parseAllDocuments } from 'yaml'
+import { ensureImage, KOBE_IMAGE } from '../../../scripts/image/checkout-image.ts'
+import { lastTurnOf } from '../../../src/core/maintain/last-turn.ts'
+import { leftoversIn } from '../../support/harness/maintain-world.ts'
+import { machineAddress } from '../../support/harness/real-cluster.ts'
+import {
+  CLIENT_NODE,
+  deployServices,
+  FIRST_WORKERS,
+  startServiceNodes,
+} from '../../support/harness/real-nodes/services.ts'
+import { type BareNodes, DRIVER, driverEnv, PATIENCE_MS } from '../../support/harness/real-nodes/world.ts'
+import { needs } from '../../support/needs.ts'
+import { ok, ROOT, until } from '../../support/run.ts'
+import { say } from '../../support/say.ts'
+
+/** Stands in for ssh: `POST /NODE` restarts that test node through the harness. Returns the server's URL. */
+async function serveRestarts(cleanup: AsyncDisposableStack, bare: BareNodes): Promise<string> {
+  const server = createServer(async (request, response) => {
+    const node = FIRST_WORKERS.find((name) => request.url === `/${name}`)
+    for (const verb of node ? ['stop', 'start'] : []) await ok(DRIVER, [verb, node ?? ''], { env: driverEnv(bare) })
+    response.writeHead(node ? 204 : 404).end()
+  })
+  cleanup.defer(() => server.close().closeAllConnections())
+  const host = await machineAddress(bare.cluster)
+  await once(server.listen(0, host), 'listening')
+  return `http://${host}:${(server.address() as AddressInfo).port}`
+}
+
+test.runIf(needs('kubectl', 'cluster'))(
+  'a night of the CronJob patches every worker but its own, and no request fails',
+  { timeout: 2 * PATIENCE_MS },
+  async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const bare = await startServiceNodes(cleanup, [ensureImage()])
+    const services = cleanup.use(
+      await deployServices(bare, [{ name: 'web', kind: 'Deployment', pods: 3, startSeconds: 3 }]),
+    )
+    const kubectl = (line: string, input?: string) =>
+      bare.cluster.kubectl(['-n', 'kobe-maintain', ...line.split(' ')], input === undefined ? {} : { input })
+    const example = parseAllDocuments(readFileSync(join(ROOT, 'examples/maintain-cronjob.yaml'), 'utf8'))
+    const [script, cronJob] = example.map((document) => document.toJS())
+    const url = `${await serveRestarts(cleanup, bare)}/$KOBE_NODE`
+    script.data['patch.sh'] =
+      `exec node -e "fetch('${url}', {method: 'POST'}).then(({ok}) => process.exit(ok ? 0 : 1))"`
+    cronJob.spec.jobTemplate.spec.template.spec.containers[0].image = KOBE_IMAGE
+    await bare.cluster.kubectl(['apply', '-f', join(ROOT, 'deploy/rbac/maintain.yaml')])
+    await kubectl(`annotate node ${CLIENT_NODE} kobe.kunobi.ninja/do-not-disrupt=true`)
+    await kubectl('create secret generic ssh --from-literal=key=unused')
+    await kubectl('apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [script, cronJob] }))
+
+    const pod = (field: string) => kubectl(`get pods -o jsonpath={.items[*].${field}}`)
+    const seen = await services.measure(async () => {
+      await kubectl('create job tonight --from=cronjob/patch-nodes')
+      await until('the Job has ended', async () => /Succeeded|Failed/.test(await pod('status.phase')), PATIENCE_MS)
+      const output = await kubectl('logs job/tonight')
+      say(output)
+      expect(await pod('status.phase'), output).toBe('Succeeded')
+    })
+
+    const own = await pod('spec.nodeName')
+    const patched = FIRST_WORKERS.filter((name) => name !== own)
+    const reasonOf = (name: string) => lastTurnOf(bare.nodes.get(undefined, name)!)?.reason
+    expect(bare.names.filter((name) => bare.machines.boots(name).length === 2)).toEqual(patched)
+    expect(bare.names.filter((name) => reasonOf(name) === 'nightly patching')).toEqual(patched)
+    expect(seen.filter(({ requests, failures }) => requests === 0 || failures.length > 0)).toEqual([])
+    expect(await leftoversIn(bare.client)).toEqual([`${CLIENT_NODE}: kobe.kunobi.ninja/do-not-disrupt`])
+  },
+)
