@@ -11,11 +11,15 @@ import { renderOperation } from '../terminal/live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
 /** Prints the current state of one operation, node by node. */
-export function printOperation({ output, terminal, format }: CommandContext, operation: OperationAnswer): void {
+export function printOperation(
+  { output, terminal, format }: CommandContext,
+  operation: OperationAnswer,
+  subject?: string,
+): void {
   const size = { rows: Number.POSITIVE_INFINITY, columns: textColumns(format) }
   const isWide = format === 'wide'
   const turns = shownNodes(operation).map((node) => new NodeTurn(node, '', { isWide }, Date.now()))
-  for (const line of renderOperation({ operation, turns, isWide }, Date.now(), size)) {
+  for (const line of renderOperation({ operation, turns, isWide, subject }, Date.now(), size)) {
     output.line(terminal === undefined ? plainText(line) : line)
   }
   printGaps(output, operation)

@@ -117,6 +117,12 @@ export function restartOf(input: CommandInput): RolloutRequest['restart'] {
 }
 
 function selectorOf(input: CommandInput): NonNullable<RolloutRequest['selector']> {
+  const negated = givenList(input, 'label')?.find((text) => /^[^=]*!=/.test(text))
+  if (negated !== undefined)
+    throw usageError(
+      `--label has no negation, so it cannot take ${negated}`,
+      'to leave a node out, annotate it do-not-disrupt, or give `kobe node maintain` or `retire` --skip NODE',
+    )
   return omitUndefined({
     names: givenList(input, 'node'),
     zones: givenList(input, 'zone'),

@@ -122,7 +122,9 @@ function textPresenter(
     const turns = checklist.turns.filter(({ node }) => isInFlight(node))
     if (terminal)
       output.live((size) =>
-        isLast || current.ended ? [] : renderOperation({ operation: current, turns, footer }, now, size),
+        isLast || current.ended
+          ? []
+          : renderOperation({ operation: current, turns, footer, subject: words.subject }, now, size),
       )
   }
   // The display is also updated every second, because elapsed times advance and delayed lines become due without any event.

@@ -20,6 +20,8 @@ import type { ScreenSize } from './screen.ts'
 interface ScreenView {
   readonly operation: OperationView
   readonly turns: readonly NodeTurn[]
+  /** What to call the operation. Default: its type and name. */
+  readonly subject?: string | undefined
   /** The last line, such as what Ctrl-C does. */
   readonly footer?: string | undefined
   /** True with `-o wide`, which keeps the reason codes in the operation's message. */
@@ -28,9 +30,9 @@ interface ScreenView {
 
 /** Returns the lines that show the operation, at most `rows` of them. `now` is in epoch milliseconds. */
 export function renderOperation(view: ScreenView, now: number, { rows, columns }: ScreenSize): Line[] {
-  const { operation, footer = '' } = view
+  const { footer = '' } = view
   const foot = [
-    ...headline(operation, now, columns),
+    ...headline(view, now, columns),
     ...outageLines(view, columns),
     ...causeLines(view, { rows, columns }),
     ...wrapped('', footer, columns, 'faint'),
@@ -40,7 +42,7 @@ export function renderOperation(view: ScreenView, now: number, { rows, columns }
 
 const PHASE_TONES: Readonly<Record<string, Tone>> = { Succeeded: 'good', Failed: 'bad', Running: 'strong' }
 
-function headline(operation: OperationView, now: number, columns: number): Line[] {
+function headline({ operation, subject }: ScreenView, now: number, columns: number): Line[] {
   const { name, cluster, type, phase, ended, cancelRequested, startedAt, endedAt = '' } = operation
   const took = since(startedAt, Date.parse(endedAt) || now)
   const figures = [
@@ -48,7 +50,7 @@ function headline(operation: OperationView, now: number, columns: number): Line[
     took && (ended ? `took ${took}` : `${took} so far`),
     leftText(operation, now),
   ]
-  const title = `${cluster}: ${type} ${name} ${phaseText(operation)}${cancelRequested && !ended ? ', cancel requested' : ''}`
+  const title = `${cluster}: ${subject ?? `${type} ${name}`} ${phaseText(operation)}${cancelRequested && !ended ? ', cancel requested' : ''}`
   return [
     ...wrapped('', title, columns, PHASE_TONES[phase] ?? 'busy'),
     ...wrapped('', figures.filter(Boolean).join(', '), columns),

@@ -120,9 +120,10 @@ function countsOf(facts: RunFacts): OperationCounts {
   // Nodes that are blamed for failing pods count as failed. New and staying nodes do not, because they are not part of
   // the work.
   const blamed = facts.profile.fate === 'Returns' ? blamedNodes(facts.lock) : []
-  const open = entries.filter((entry) => entry.failed === undefined)
+  // A node that is left out stays in its batch until that closes, and must not be counted twice.
+  const open = entries.filter(({ name, failed }) => failed === undefined && !leftOut.some((one) => one.name === name))
   const inFlight = open.filter((entry) => !isStaying(entry)).length
-  const failed = entries.length - open.length + blamed.length
+  const failed = entries.filter((entry) => entry.failed !== undefined).length + blamed.length
   const waiting = queue
     .flatMap(({ candidates }) => candidates)
     .filter(({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name)).length

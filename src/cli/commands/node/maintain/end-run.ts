@@ -38,8 +38,10 @@ import { OR_SKIP, skipLine, type WayOut, wayOut } from './way-out.ts'
 
 function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, notBack }: CleanedUp): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
+  const leftOut = record.operation?.result?.leftOut?.filter(({ reason }) => reason !== NodeReason.WindowClosed) ?? []
   const choices = unfinishedCommands(record).map(([name, command]) => {
     const flags = `--retry ${name} or --assume-done ${name}`
+    if (leftOut.some((one) => one.name === name)) return `${name} stays cordoned until a run that can take it`
     if (command.vanished) return `that goes on without ${name}`
     if (mayStillRun(command)) return `${name} also needs ${flags}`
     if (notBack.includes(name)) return `that waits for ${name} again, unless you add --skip ${name}`
@@ -259,7 +261,9 @@ function interruption(
   const { context, ending, lock } = run
   const { resumable } = cleaned.result
   const { cancel } = lock.requests
-  const last = run.runner.operation?.status?.message
+  const { message, nodes = [] } = run.runner.operation?.status ?? {}
+  // The operation's own message only counts the steps of the nodes in progress.
+  const last = someOf(nodes.flatMap((node) => (node.message ? `${node.name}: ${node.message}` : []))) || message
   return new UserError(cancel ? `the run was cancelled ${describeRequest(cancel)}` : 'the run was interrupted', {
     why: why ?? (last && `its last state was: ${withoutCodes(last)}`),
     fix: remedyOfRun(run, cleaned, ended),

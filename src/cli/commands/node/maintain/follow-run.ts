@@ -143,7 +143,7 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
     footer: 'Ctrl-C stops after the nodes in progress.',
     command: request.commandTitle ?? basename(request.command[0] ?? ''),
     // A drill has its own verdict, so the end of its restarts must not read as the drill's success.
-    subject: store.record.options.drill && 'the restart of the workers',
+    subject: store.record.options.drill ? 'the restart of the workers' : `the run ${store.record.id}`,
     remarkOn: (node) => (runner.hasRebooted(node) ? 'rebooted' : undefined),
   })
   const stopListening = listenForSignals(run)

@@ -6,7 +6,7 @@ import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
-import { describeOutcome, mayStillRun } from '../../../../core/maintain/command-stage.ts'
+import { describeOutcome, hasSucceeded, mayStillRun } from '../../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
@@ -138,7 +138,8 @@ function whyCordoned(node: Node, record: RunRecord | undefined): string {
   if (command === undefined) return 'there is no record of its command'
   if (isFinished(command) && isRetired(node)) return 'it is done, but `kobe node retire` has retired it'
   if (isFinished(command))
-    return `it is done, but the cordon is not from this run, so no new pod has tried it; \`kubectl uncordon ${name}\` removes it`
+    return `it is done, but Kobe removes only its own cordons, so no pod has tried it yet; use \`kubectl uncordon ${name}\``
+  if (hasSucceeded(command)) return `${describeOutcome(command)}, but the run has not seen it come back healthy`
   return describeOutcome(command) + (mayStillRun(command) ? '; its work may still be going on' : '')
 }
 

@@ -70,7 +70,7 @@ function printProgress(context: CommandContext, { operation, alive, done, total 
   const { output } = context
   const { ended, phase, message } = operation
   if (alive && !ended) {
-    printOperation(context, { ...operation, ...(phase === 'Frozen' && { remedy: UNFREEZE }) })
+    printOperation(context, { ...operation, ...(phase === 'Frozen' && { remedy: UNFREEZE }) }, 'the run')
     return
   }
   output.line(`${done} of ${plural(total, 'node')} done.`)

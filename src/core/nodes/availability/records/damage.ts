@@ -154,8 +154,10 @@ export const isDamaged = (facts: RunFacts, { name }: ClusterNode): boolean =>
 function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefined {
   const remaining = damage.flatMap((one) => describeDamage(facts, one) ?? [])
   if (remaining.length === 0) return undefined
-  const accept = facts.profile.driver === 'CommandLine' ? 'go on with --accept-damage' : howToAccept(damage)
-  const message = `since an earlier operation, ${someOf(remaining)}: repair it, or ${accept}`
+  const isRun = facts.profile.driver === 'CommandLine'
+  const cause = isRun ? 'the run last stopped' : 'an earlier operation'
+  const accept = isRun ? 'go on with --accept-damage' : howToAccept(damage)
+  const message = `since ${cause}, ${someOf(remaining)}: repair it, or ${accept}`
   return { reason: NodeReason.DamageRemains, message }
 }
 
