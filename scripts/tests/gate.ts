@@ -40,8 +40,6 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/results',
   'nodes/safeguards',
   'nodes/safeguards-wide',
-  'nodes/safeguards-set-aside',
-  'nodes/set-aside',
   'nodes/shared-clusters',
   'nodes/signals',
   'nodes/window',

@@ -1,4 +1,4 @@
-/** Runs the table of `safeguards.test.ts` for the commands that can go on without a node. Doing so must weaken no safeguard. */
+/** Runs the table of safeguards for the commands that can go on without a node. Doing so must weaken no safeguard. */
 import { BAD_CHANGES } from '../../support/safeguards/bad-changes.ts'
 import { besideDeadWorker } from '../../support/safeguards/hazard.ts'
 import type { HazardName } from '../../support/safeguards/hazards.ts'
