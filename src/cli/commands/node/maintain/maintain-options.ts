@@ -126,6 +126,14 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     complete: 'file',
   },
   {
+    flags: '--reason <text>',
+    description: 'why you start the run, such as a ticket; shown in the status, Events and report',
+  },
+  repeated(
+    '--notify <receiver>',
+    'send notifications to webhook=SOURCE, slack=SOURCE or pagerduty=SOURCE, where env:NAME or file:PATH has the address or key',
+  ),
+  {
     flags: '--scheduled',
     description:
       'for a schedule: continue the unfinished run that this option began, or else start one; the node that Kobe runs on may be left out',
@@ -150,6 +158,10 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
   ...budgetOptions('1'),
   ...SELECTOR_OPTIONS,
+  {
+    flags: '--older-than <duration>',
+    description: 'only nodes that no run has maintained successfully for this long, such as 30d',
+  },
   repeated('--if-condition <type>', 'only nodes where this condition is True, or that request a restart'),
   repeated('--if-annotation <key>', 'only nodes with this annotation, or that request a restart'),
   { flags: '--force', description: 'also evict pods without a controller, as in drain.force' },

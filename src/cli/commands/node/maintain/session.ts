@@ -6,16 +6,18 @@ import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
-import { describeOutcome, mayStillRun } from '../../../../core/maintain/command-stage.ts'
+import { describeOutcome, hasSucceeded, mayStillRun } from '../../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
+import { describeRequest, type RunRequests } from '../../../../core/maintain/requests.ts'
 import { isRetired } from '../../../../core/maintain/retired-nodes.ts'
 import { awaitsUncordon } from '../../../../core/nodes/neighbours/guards.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import type { UnreleasedNode } from '../../../../operator/maintain/node-marks.ts'
 import type { RunLock } from '../../../../operator/maintain/run-lock.ts'
+import type { RunNotifier } from '../../../../operator/maintain/run-notifier.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
 import { requireYes } from '../../../terminal/choose.ts'
@@ -27,6 +29,7 @@ export interface Session {
   readonly request: MaintainRequest
   readonly cluster: UserCluster
   readonly lock: RunLock
+  readonly notifier: RunNotifier
   /** The controller that, when aborted, ends all requests to the cluster, and any credential plugin that is waiting for a login. */
   readonly closing: AbortController
 }
@@ -41,11 +44,24 @@ export async function takeLock({ context: { signal, output }, lock }: Session): 
   const holder = await lock.acquire(signal, (name) =>
     output.hint(`${name} has the lock; waiting to see whether it is still running`),
   )
+  refuseLiveRun(holder)
+}
+
+export function refuseLiveRun(holder: string | undefined): void {
   if (holder !== undefined)
     throw refusal(
       'another run is working on this cluster',
       `${holder} holds the lock`,
-      'wait until it has ended, or stop it there',
+      'wait until it has ended; with --context, `kobe node status` shows it, and `kobe node cancel` stops it',
+    )
+}
+
+export function refuseFrozen({ freezes }: RunRequests): void {
+  if (freezes.length > 0)
+    throw refusal(
+      'runs are frozen in this cluster',
+      freezes.map((freeze) => `frozen ${describeRequest(freeze)}`).join('; '),
+      'ask whoever froze it to run `kobe node unfreeze` with --context; nothing was changed',
     )
 }
 
@@ -122,7 +138,8 @@ function whyCordoned(node: Node, record: RunRecord | undefined): string {
   if (command === undefined) return 'there is no record of its command'
   if (isFinished(command) && isRetired(node)) return 'it is done, but `kobe node retire` has retired it'
   if (isFinished(command))
-    return `it is done, but the cordon is not from this run, so no new pod has tried it; \`kubectl uncordon ${name}\` removes it`
+    return `it is done, but Kobe removes only its own cordons, so no pod has tried it yet; use \`kubectl uncordon ${name}\``
+  if (hasSucceeded(command)) return `${describeOutcome(command)}, but the run has not seen it come back healthy`
   return describeOutcome(command) + (mayStillRun(command) ? '; its work may still be going on' : '')
 }
 
