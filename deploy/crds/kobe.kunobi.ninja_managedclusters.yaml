@@ -3343,6 +3343,45 @@ spec:
                       - group
                       - from
                       - to
+                formerSettings:
+                  description: The settings that the nodes had before an unfinished rollout. They show the way back once no unchanged node is left.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 50
+                  type: array
+                  items:
+                    description: The settings of one group. Those that need no change are absent.
+                    type: object
+                    properties:
+                      group:
+                        description: Name of the group.
+                        minLength: 1
+                        maxLength: 63
+                        type: string
+                      image:
+                        description: The image. It is set only for an operation that replaces machines.
+                        maxLength: 255
+                        type: string
+                      offering:
+                        description: The machine size.
+                        maxLength: 255
+                        type: string
+                      rootDiskSizeGB:
+                        description: The size of the smallest root disk. Disks that have grown keep their size.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                      affinityGroups:
+                        description: The affinity groups.
+                        x-kubernetes-list-type: atomic
+                        maxItems: 64
+                        type: array
+                        items:
+                          description: Name of a group.
+                          maxLength: 255
+                          type: string
+                    required:
+                      - group
                 notRestarted:
                   description: Nodes whose machine got new settings, but that have not booted since.
                   x-kubernetes-list-type: map

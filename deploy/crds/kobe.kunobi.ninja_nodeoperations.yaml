@@ -662,6 +662,10 @@ spec:
                   minimum: 0
                   maximum: 2147483647
                   type: integer
+                deadline:
+                  description: While a cancelled operation finishes its nodes, when the last of them times out.
+                  format: date-time
+                  type: string
                 message:
                   description: Human-readable status.
                   maxLength: 4096
@@ -691,6 +695,45 @@ spec:
                       description: When this kind of wait began.
                       format: date-time
                       type: string
+                    formerSettings:
+                      description: "If a failure has frozen a rotation: the settings to which you can return."
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: The settings of one group. Those that need no change are absent.
+                        type: object
+                        properties:
+                          group:
+                            description: Name of the group.
+                            minLength: 1
+                            maxLength: 63
+                            type: string
+                          image:
+                            description: The image. It is set only for an operation that replaces machines.
+                            maxLength: 255
+                            type: string
+                          offering:
+                            description: The machine size.
+                            maxLength: 255
+                            type: string
+                          rootDiskSizeGB:
+                            description: The size of the smallest root disk. Disks that have grown keep their size.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                          affinityGroups:
+                            description: The affinity groups.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 64
+                            type: array
+                            items:
+                              description: Name of a group.
+                              maxLength: 255
+                              type: string
+                        required:
+                          - group
                   required:
                     - kind
                     - cause
@@ -954,7 +997,7 @@ spec:
                       description: Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.
                       type: boolean
                     formerSettings:
-                      description: "After a failed rollout: the settings that the unchanged nodes still have."
+                      description: "After a failed or cancelled rollout: the settings to which you can return."
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array
@@ -966,6 +1009,10 @@ spec:
                             description: Name of the group.
                             minLength: 1
                             maxLength: 63
+                            type: string
+                          image:
+                            description: The image. It is set only for an operation that replaces machines.
+                            maxLength: 255
                             type: string
                           offering:
                             description: The machine size.

@@ -21,7 +21,7 @@ export interface RemedySubject
   readonly cluster: string
   readonly phase: string
   readonly reason?: string | undefined
-  readonly hold?: Pick<OperationHold, 'obstacle'> | undefined
+  readonly hold?: Pick<OperationHold, 'obstacle' | 'formerSettings'> | undefined
   readonly refused?: boolean | undefined
   readonly cancelRequested?: boolean | undefined
   readonly result?: Pick<OperationResult, 'formerSettings' | 'obstacle'> | undefined
@@ -32,7 +32,7 @@ interface Remedy {
   readonly advice: string
   /** The command that continues the work. It is absent for a refused request, because only the requester knows what was intended. */
   readonly command?: string
-  /** The commands that take a failed change of settings back, one for each group. */
+  /** The commands that take a failed change of settings back, in the order in which they are run. */
   readonly waysBack?: readonly string[]
 }
 
@@ -40,20 +40,37 @@ interface Remedy {
 export function remedyOf(operation: RemedySubject): Remedy | undefined {
   const { cluster, phase, reason, hold, result, refused, cancelRequested } = operation
   if (refused) return { advice: 'correct what the message names, and repeat the request' }
-  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFreeze(cluster, reason, hold?.obstacle)
+  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFrozen(cluster, reason, hold)
   // A scale-down has made no change that could be corrected.
   const isSuspectTarget = operation.type === 'Scale' && reason === NodeReason.NodeSuspect
   const advice = isSuspectTarget
     ? 'repair and uncordon the suspect node, or replace it'
     : adviceFor(reason, result?.obstacle)
-  const waysBack = result?.formerSettings?.map((settings) => wayBack(cluster, settings))
+  const waysBack = result?.formerSettings?.flatMap((settings) => wayBack(cluster, settings))
   return phase === 'Failed' ? { advice, command: resumeCommand(operation), ...(waysBack && { waysBack }) } : undefined
 }
 
-function wayBack(cluster: string, { group, offering, rootDiskSizeGB, affinityGroups }: FormerSettings): string {
-  const options = Object.entries({ group, offering, 'root-disk': rootDiskSizeGB, affinity: affinityGroups?.join() })
-  const words = options.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, asTyped(String(value))]))
-  return `kobe node rollout ${cluster} ${words.join(' ')}`
+/** The freeze also holds the rotation that goes back, so it is lifted after that has been requested. */
+function remedyOfFrozen(cluster: string, reason: string | undefined, hold: RemedySubject['hold']): Remedy {
+  const remedy = remedyOfFreeze(cluster, reason, hold?.obstacle)
+  const rotations = hold?.formerSettings?.flatMap((settings) => wayBack(cluster, settings))
+  return rotations === undefined ? remedy : { ...remedy, waysBack: [...rotations, remedy.command] }
+}
+
+function wayBack(
+  cluster: string,
+  { group, image, offering, rootDiskSizeGB, affinityGroups }: FormerSettings,
+): string[] {
+  const commands = {
+    rollout: { offering, 'root-disk': rootDiskSizeGB, affinity: affinityGroups?.join() },
+    rotate: { image },
+  }
+  return Object.entries(commands).flatMap(([verb, options]) => {
+    const words = Object.entries(options).flatMap(([name, value]) =>
+      value === undefined ? [] : [`--${name}`, asTyped(String(value))],
+    )
+    return words.length === 0 ? [] : `kobe node ${verb} ${cluster} --group ${asTyped(group)} ${words.join(' ')}`
+  })
 }
 
 export const remedyOfFreeze = (

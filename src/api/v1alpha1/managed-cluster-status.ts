@@ -13,6 +13,7 @@ import { HealthCheckStatusSchema } from './health-check.ts'
 import { DamageListSchema, INHERITED_FIELDS, JobWaitsSchema, OwedHooksSchema } from './inherited-status.ts'
 import { NODE_TYPES, NodeSettingsSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES, ROTATIONS } from './node-phases.ts'
+import { formerSettingsList } from './operation-result.ts'
 import { PROOF_FIELDS, UNPROVEN_FIELDS } from './proof-status.ts'
 import { ReplacementSchema, SurgeSchema } from './replacement-status.ts'
 import { FreezesStatusSchema, PolicyStatusSchema } from './rotation-policy.ts'
@@ -198,6 +199,9 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
       ['group'],
       { maxItems: 64 },
     ),
+  ),
+  formerSettings: formerSettingsList(
+    'The settings that the nodes had before an unfinished rollout. They show the way back once no unchanged node is left.',
   ),
   notRestarted: optional(
     keyedList(

@@ -250,6 +250,7 @@ const NodeOperationStatusSchema = object('Progress of the operation.', {
   ),
   eta: optional(timestamp('Estimated completion time.')),
   secondsLeft: optional(count('While the operation is frozen, how long the remaining nodes will probably take.')),
+  deadline: optional(timestamp('While a cancelled operation finishes its nodes, when the last of them times out.')),
   message: optional(text('Human-readable status.', { maxLength: 4096 })),
   hold: optional(HoldSchema),
   gaps: optional(GapsSchema),

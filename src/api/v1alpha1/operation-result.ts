@@ -18,6 +18,20 @@ export const OBSTACLE = optional(
   ),
 )
 
+const FormerSettingsSchema = object('The settings of one group. Those that need no change are absent.', {
+  group: name('Name of the group.', { maxLength: 63 }),
+  image: optional(text('The image. It is set only for an operation that replaces machines.', { maxLength: 255 })),
+  offering: optional(text('The machine size.', { maxLength: 255 })),
+  rootDiskSizeGB: optional(count('The size of the smallest root disk. Disks that have grown keep their size.')),
+  affinityGroups: optional(
+    list('The affinity groups.', text('Name of a group.', { maxLength: 255 }), { maxItems: 64 }),
+  ),
+})
+export type FormerSettings = Static<typeof FormerSettingsSchema>
+
+export const formerSettingsList = (description: string) =>
+  optional(list(description, FormerSettingsSchema, { maxItems: MAX_LISTED }))
+
 export const HoldSchema = object('Set while the operation takes no further node down.', {
   kind: choice(
     ['Waiting', 'WaitingForJobs', 'Paused', 'Frozen'],
@@ -26,17 +40,8 @@ export const HoldSchema = object('Set while the operation takes no further node 
   cause: text('What the operation waits for.', { maxLength: 4096 }),
   obstacle: OBSTACLE,
   since: timestamp('When this kind of wait began.'),
+  formerSettings: formerSettingsList('If a failure has frozen a rotation: the settings to which you can return.'),
 })
-
-const FormerSettingsSchema = object('The settings of one group. Those that need no change are absent.', {
-  group: name('Name of the group.', { maxLength: 63 }),
-  offering: optional(text('The machine size.', { maxLength: 255 })),
-  rootDiskSizeGB: optional(count('The size of the smallest root disk. Disks that have grown keep their size.')),
-  affinityGroups: optional(
-    list('The affinity groups.', text('Name of a group.', { maxLength: 255 }), { maxItems: 64 }),
-  ),
-})
-export type FormerSettings = Static<typeof FormerSettingsSchema>
 
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome in brief. `status.message` may add details.', { maxLength: 4096 }),
@@ -63,11 +68,7 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
       'Whether a workload that failed on the suspect nodes has not worked on any changed node, so that all of them may have the fault.',
     ),
   ),
-  formerSettings: optional(
-    list('After a failed rollout: the settings that the unchanged nodes still have.', FormerSettingsSchema, {
-      maxItems: MAX_LISTED,
-    }),
-  ),
+  formerSettings: formerSettingsList('After a failed or cancelled rollout: the settings to which you can return.'),
   leftOut: optional(
     list(
       'Nodes that the operation left out.',

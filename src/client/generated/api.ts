@@ -6730,6 +6730,39 @@ export interface Operations {
          * When this kind of wait began.
          */
         since: string
+        /**
+         * If a failure has frozen a rotation: the settings to which you can return.
+         *
+         * @maxItems 50
+         *
+         * Items: The settings of one group. Those that need no change are absent.
+         */
+        formerSettings?: {
+          /**
+           * Name of the group.
+           */
+          group: string
+          /**
+           * The image. It is set only for an operation that replaces machines.
+           */
+          image?: string
+          /**
+           * The machine size.
+           */
+          offering?: string
+          /**
+           * The size of the smallest root disk. Disks that have grown keep their size.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: Name of a group.
+           */
+          affinityGroups?: string[]
+        }[]
       }
       /**
        * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
@@ -6929,7 +6962,7 @@ export interface Operations {
          */
         isChangeInDoubt?: boolean
         /**
-         * After a failed rollout: the settings that the unchanged nodes still have.
+         * After a failed or cancelled rollout: the settings to which you can return.
          *
          * @maxItems 50
          *
@@ -6940,6 +6973,10 @@ export interface Operations {
            * Name of the group.
            */
           group: string
+          /**
+           * The image. It is set only for an operation that replaces machines.
+           */
+          image?: string
           /**
            * The machine size.
            */
@@ -7129,6 +7166,10 @@ export interface Operations {
        * While the operation is frozen, how long the remaining nodes will probably take.
        */
       secondsLeft?: number
+      /**
+       * While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).
+       */
+      deadline?: string
       /**
        * Why it failed.
        */
@@ -8501,6 +8542,39 @@ export interface Operations {
            * When this kind of wait began.
            */
           since: string
+          /**
+           * If a failure has frozen a rotation: the settings to which you can return.
+           *
+           * @maxItems 50
+           *
+           * Items: The settings of one group. Those that need no change are absent.
+           */
+          formerSettings?: {
+            /**
+             * Name of the group.
+             */
+            group: string
+            /**
+             * The image. It is set only for an operation that replaces machines.
+             */
+            image?: string
+            /**
+             * The machine size.
+             */
+            offering?: string
+            /**
+             * The size of the smallest root disk. Disks that have grown keep their size.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: Name of a group.
+             */
+            affinityGroups?: string[]
+          }[]
         }
         /**
          * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
@@ -8700,7 +8774,7 @@ export interface Operations {
            */
           isChangeInDoubt?: boolean
           /**
-           * After a failed rollout: the settings that the unchanged nodes still have.
+           * After a failed or cancelled rollout: the settings to which you can return.
            *
            * @maxItems 50
            *
@@ -8711,6 +8785,10 @@ export interface Operations {
              * Name of the group.
              */
             group: string
+            /**
+             * The image. It is set only for an operation that replaces machines.
+             */
+            image?: string
             /**
              * The machine size.
              */
@@ -8900,6 +8978,10 @@ export interface Operations {
          * While the operation is frozen, how long the remaining nodes will probably take.
          */
         secondsLeft?: number
+        /**
+         * While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).
+         */
+        deadline?: string
         /**
          * Why it failed.
          */
@@ -9377,6 +9459,39 @@ export interface Operations {
          * When this kind of wait began.
          */
         since: string
+        /**
+         * If a failure has frozen a rotation: the settings to which you can return.
+         *
+         * @maxItems 50
+         *
+         * Items: The settings of one group. Those that need no change are absent.
+         */
+        formerSettings?: {
+          /**
+           * Name of the group.
+           */
+          group: string
+          /**
+           * The image. It is set only for an operation that replaces machines.
+           */
+          image?: string
+          /**
+           * The machine size.
+           */
+          offering?: string
+          /**
+           * The size of the smallest root disk. Disks that have grown keep their size.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: Name of a group.
+           */
+          affinityGroups?: string[]
+        }[]
       }
       /**
        * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
@@ -9576,7 +9691,7 @@ export interface Operations {
          */
         isChangeInDoubt?: boolean
         /**
-         * After a failed rollout: the settings that the unchanged nodes still have.
+         * After a failed or cancelled rollout: the settings to which you can return.
          *
          * @maxItems 50
          *
@@ -9587,6 +9702,10 @@ export interface Operations {
            * Name of the group.
            */
           group: string
+          /**
+           * The image. It is set only for an operation that replaces machines.
+           */
+          image?: string
           /**
            * The machine size.
            */
@@ -9776,6 +9895,10 @@ export interface Operations {
        * While the operation is frozen, how long the remaining nodes will probably take.
        */
       secondsLeft?: number
+      /**
+       * While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).
+       */
+      deadline?: string
       /**
        * Why it failed.
        */
@@ -10044,6 +10167,39 @@ export interface Operations {
          * When this kind of wait began.
          */
         since: string
+        /**
+         * If a failure has frozen a rotation: the settings to which you can return.
+         *
+         * @maxItems 50
+         *
+         * Items: The settings of one group. Those that need no change are absent.
+         */
+        formerSettings?: {
+          /**
+           * Name of the group.
+           */
+          group: string
+          /**
+           * The image. It is set only for an operation that replaces machines.
+           */
+          image?: string
+          /**
+           * The machine size.
+           */
+          offering?: string
+          /**
+           * The size of the smallest root disk. Disks that have grown keep their size.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: Name of a group.
+           */
+          affinityGroups?: string[]
+        }[]
       }
       /**
        * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
@@ -10243,7 +10399,7 @@ export interface Operations {
          */
         isChangeInDoubt?: boolean
         /**
-         * After a failed rollout: the settings that the unchanged nodes still have.
+         * After a failed or cancelled rollout: the settings to which you can return.
          *
          * @maxItems 50
          *
@@ -10254,6 +10410,10 @@ export interface Operations {
            * Name of the group.
            */
           group: string
+          /**
+           * The image. It is set only for an operation that replaces machines.
+           */
+          image?: string
           /**
            * The machine size.
            */
@@ -10443,6 +10603,10 @@ export interface Operations {
        * While the operation is frozen, how long the remaining nodes will probably take.
        */
       secondsLeft?: number
+      /**
+       * While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).
+       */
+      deadline?: string
       /**
        * Why it failed.
        */
@@ -10709,6 +10873,39 @@ export interface Operations {
            * When this kind of wait began.
            */
           since: string
+          /**
+           * If a failure has frozen a rotation: the settings to which you can return.
+           *
+           * @maxItems 50
+           *
+           * Items: The settings of one group. Those that need no change are absent.
+           */
+          formerSettings?: {
+            /**
+             * Name of the group.
+             */
+            group: string
+            /**
+             * The image. It is set only for an operation that replaces machines.
+             */
+            image?: string
+            /**
+             * The machine size.
+             */
+            offering?: string
+            /**
+             * The size of the smallest root disk. Disks that have grown keep their size.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: Name of a group.
+             */
+            affinityGroups?: string[]
+          }[]
         }
         /**
          * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
@@ -10908,7 +11105,7 @@ export interface Operations {
            */
           isChangeInDoubt?: boolean
           /**
-           * After a failed rollout: the settings that the unchanged nodes still have.
+           * After a failed or cancelled rollout: the settings to which you can return.
            *
            * @maxItems 50
            *
@@ -10919,6 +11116,10 @@ export interface Operations {
              * Name of the group.
              */
             group: string
+            /**
+             * The image. It is set only for an operation that replaces machines.
+             */
+            image?: string
             /**
              * The machine size.
              */
@@ -11108,6 +11309,10 @@ export interface Operations {
          * While the operation is frozen, how long the remaining nodes will probably take.
          */
         secondsLeft?: number
+        /**
+         * While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).
+         */
+        deadline?: string
         /**
          * Why it failed.
          */
@@ -11402,6 +11607,39 @@ export interface Operations {
            * When this kind of wait began.
            */
           since: string
+          /**
+           * If a failure has frozen a rotation: the settings to which you can return.
+           *
+           * @maxItems 50
+           *
+           * Items: The settings of one group. Those that need no change are absent.
+           */
+          formerSettings?: {
+            /**
+             * Name of the group.
+             */
+            group: string
+            /**
+             * The image. It is set only for an operation that replaces machines.
+             */
+            image?: string
+            /**
+             * The machine size.
+             */
+            offering?: string
+            /**
+             * The size of the smallest root disk. Disks that have grown keep their size.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: Name of a group.
+             */
+            affinityGroups?: string[]
+          }[]
         }
         /**
          * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
@@ -11601,7 +11839,7 @@ export interface Operations {
            */
           isChangeInDoubt?: boolean
           /**
-           * After a failed rollout: the settings that the unchanged nodes still have.
+           * After a failed or cancelled rollout: the settings to which you can return.
            *
            * @maxItems 50
            *
@@ -11612,6 +11850,10 @@ export interface Operations {
              * Name of the group.
              */
             group: string
+            /**
+             * The image. It is set only for an operation that replaces machines.
+             */
+            image?: string
             /**
              * The machine size.
              */
@@ -11801,6 +12043,10 @@ export interface Operations {
          * While the operation is frozen, how long the remaining nodes will probably take.
          */
         secondsLeft?: number
+        /**
+         * While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).
+         */
+        deadline?: string
         /**
          * Why it failed.
          */
@@ -12205,6 +12451,39 @@ export interface Operations {
          * When this kind of wait began.
          */
         since: string
+        /**
+         * If a failure has frozen a rotation: the settings to which you can return.
+         *
+         * @maxItems 50
+         *
+         * Items: The settings of one group. Those that need no change are absent.
+         */
+        formerSettings?: {
+          /**
+           * Name of the group.
+           */
+          group: string
+          /**
+           * The image. It is set only for an operation that replaces machines.
+           */
+          image?: string
+          /**
+           * The machine size.
+           */
+          offering?: string
+          /**
+           * The size of the smallest root disk. Disks that have grown keep their size.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: Name of a group.
+           */
+          affinityGroups?: string[]
+        }[]
       }
       /**
        * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
@@ -12404,7 +12683,7 @@ export interface Operations {
          */
         isChangeInDoubt?: boolean
         /**
-         * After a failed rollout: the settings that the unchanged nodes still have.
+         * After a failed or cancelled rollout: the settings to which you can return.
          *
          * @maxItems 50
          *
@@ -12415,6 +12694,10 @@ export interface Operations {
            * Name of the group.
            */
           group: string
+          /**
+           * The image. It is set only for an operation that replaces machines.
+           */
+          image?: string
           /**
            * The machine size.
            */
@@ -12604,6 +12887,10 @@ export interface Operations {
        * While the operation is frozen, how long the remaining nodes will probably take.
        */
       secondsLeft?: number
+      /**
+       * While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).
+       */
+      deadline?: string
       /**
        * Why it failed.
        */
@@ -14038,6 +14325,39 @@ export interface Operations {
            * When this kind of wait began.
            */
           since: string
+          /**
+           * If a failure has frozen a rotation: the settings to which you can return.
+           *
+           * @maxItems 50
+           *
+           * Items: The settings of one group. Those that need no change are absent.
+           */
+          formerSettings?: {
+            /**
+             * Name of the group.
+             */
+            group: string
+            /**
+             * The image. It is set only for an operation that replaces machines.
+             */
+            image?: string
+            /**
+             * The machine size.
+             */
+            offering?: string
+            /**
+             * The size of the smallest root disk. Disks that have grown keep their size.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: Name of a group.
+             */
+            affinityGroups?: string[]
+          }[]
         }
         /**
          * Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.
@@ -14237,7 +14557,7 @@ export interface Operations {
            */
           isChangeInDoubt?: boolean
           /**
-           * After a failed rollout: the settings that the unchanged nodes still have.
+           * After a failed or cancelled rollout: the settings to which you can return.
            *
            * @maxItems 50
            *
@@ -14248,6 +14568,10 @@ export interface Operations {
              * Name of the group.
              */
             group: string
+            /**
+             * The image. It is set only for an operation that replaces machines.
+             */
+            image?: string
             /**
              * The machine size.
              */
@@ -14433,6 +14757,10 @@ export interface Operations {
          * While the operation is frozen, how long the remaining nodes will probably take.
          */
         secondsLeft?: number
+        /**
+         * While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).
+         */
+        deadline?: string
         /**
          * Why it failed.
          */

@@ -97,7 +97,7 @@ function freezes({ cluster, name, operation }: Subject): Found[] {
     if (object !== freezeName(cluster, 'autofreeze'))
       return {
         ...shared,
-        cause: `${reason}${requestedBy ? ` (set by ${requestedBy})` : ''}`,
+        cause: requestedBy && !reason.endsWith(` by ${requestedBy}`) ? `${reason} (set by ${requestedBy})` : reason,
         ...remedyOfFreeze(name, NodeReason.Frozen),
         ...(!requestedBy && { command: `kubectl -n ${cluster.metadata.namespace} delete configmap ${object}` }),
       }
@@ -108,6 +108,7 @@ function freezes({ cluster, name, operation }: Subject): Found[] {
       reason: failure.reason,
       cause: failure.message,
       ...remedyOfFreeze(name, failure.reason, lock?.freeze?.obstacle),
+      ...(operation?.status?.hold?.formerSettings && remedyInTwoParts(remedySubjectOf(operation))),
     }
   })
   const inSpec = cluster.spec.policy.freeze

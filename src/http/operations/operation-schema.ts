@@ -103,6 +103,9 @@ export const OperationView = object(
     eta: optional(text('Estimated completion time (RFC 3339).')),
     etaMs: optional(count('Estimated remaining time, in milliseconds.')),
     secondsLeft: optional(count('While the operation is frozen, how long the remaining nodes will probably take.')),
+    deadline: optional(
+      text('While a cancelled operation finishes its nodes, when the last of them times out (RFC 3339).'),
+    ),
     lastError: optional(text('Why it failed.')),
     maxUnavailable: optional(
       Type.Unsafe<number | string>({ description: 'Maximum unavailable workers per group, if the request set it.' }),

@@ -42,6 +42,7 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
     nodes: nodesOf(operation).map(nodeView),
     ...etaView(status.phase === OperationPhase.Frozen ? undefined : status.eta, now),
     secondsLeft: status.secondsLeft,
+    deadline: status.deadline,
     lastError: status.phase === OperationPhase.Failed ? status.message : undefined,
     maxUnavailable: spec.maxUnavailable,
     allowLastWorker: spec.allowLastWorker,

@@ -20,6 +20,7 @@ import { imageChangesWith } from '../limits/repair.ts'
 import { needsRoomFirst } from '../limits/room.ts'
 import { needsRepair } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
+import { formerSettingsToStore } from '../run/former-settings.ts'
 import { batchWith } from '../run/plan-next.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import {
@@ -110,6 +111,7 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
   const status = omitUndefined<ManagedClusterStatus>({
     ...observed.cluster.status,
     ...withExpectations(facts, members, ledger),
+    formerSettings: formerSettingsToStore(facts),
     imageChanges: imageChangesWith(facts, members[0]),
     operation: { ...beforeBatch(facts, members), batch },
   })

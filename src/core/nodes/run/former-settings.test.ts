@@ -16,3 +16,9 @@ test.each<[string, Settings[], Settings | undefined]>([
   const machines = differences.map((own) => ({ ...aMember('w1').machine!, settings: { ...OLD, ...own } }))
   expect(formerOf(machines, WANTED)).toEqual(former)
 })
+
+test('the way back names an image only if the unchanged machines share it', () => {
+  const withImages = (...images: string[]) => images.map((image) => ({ settings: { image } }))
+  expect(formerOf(withImages('v1', 'v3'), { image: 'v3' })).toEqual({ image: 'v1' })
+  expect(formerOf(withImages('v1', 'v2'), { image: 'v3' })).toBeUndefined()
+})

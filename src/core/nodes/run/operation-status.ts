@@ -20,15 +20,17 @@ import { sameStatus } from '../../status-equality.ts'
 import { deletedPods } from '../availability/records/forced-pods.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { finalGaps } from '../gaps/report-gaps.ts'
+import { isCancelled } from '../state/cancellation.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { isStaying } from '../state/node-progress.ts'
 import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
-import { hasMachine, type RunFacts } from '../state/run-facts.ts'
+import { deadlineOf, hasMachine, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes } from '../state/suspect.ts'
 import { scaleCounts } from '../targets/scale-progress.ts'
+import { formerSettings } from './former-settings.ts'
 import { estimateOf } from './turns.ts'
 
 export const isUnfinished = ({ step }: OperationNode): boolean => step === 'Failed' || step === 'Skipped'
@@ -65,19 +67,29 @@ function progressOf({ operation, step, now, facts }: StatusInput): NodeOperation
     finishedAt: ended ? (before.finishedAt ?? formatTimestamp(now)) : undefined,
     nodes: nodes.length === 0 ? undefined : nodes,
     message: fitStatus(step.message),
-    hold: holdOf(step, before.hold, now),
+    hold: holdOf(step, before.hold, now, facts),
     forcedPods: forcedPodsOf(facts, before),
     result: step.result,
     conditions: conditionsOf(operation, step, { phase, now }),
   })
 }
 
-const holdOf = ({ hold }: Step, before: OperationHold | undefined, now: number): OperationHold | undefined =>
-  hold && {
+const holdOf = (
+  { hold }: Step,
+  before: OperationHold | undefined,
+  now: number,
+  facts?: RunFacts,
+): OperationHold | undefined =>
+  hold &&
+  omitUndefined<OperationHold>({
     ...hold,
     cause: fitStatus(hold.cause),
     since: before?.kind === hold.kind ? before.since : formatTimestamp(now),
-  }
+    // A frozen rotation refuses other kinds of rollout, so only another rotation can take it back.
+    formerSettings:
+      facts?.lock.freeze &&
+      bounded((formerSettings(facts) ?? []).flatMap(({ group, image }) => (image ? { group, image } : []))),
+  })
 
 const forcedPodsOf = (facts: RunFacts | undefined, before: NodeOperationStatus): NodeOperationStatus['forcedPods'] =>
   facts === undefined ? before.forcedPods : bounded(deletedPods(facts))
@@ -85,7 +97,7 @@ const forcedPodsOf = (facts: RunFacts | undefined, before: NodeOperationStatus):
 const activePhase = (facts: RunFacts | undefined): OperationPhase =>
   facts === undefined ? OperationPhase.Pending : OperationPhase.Running
 
-type Progress = Pick<NodeOperationStatus, 'state' | 'startedAt' | 'counts' | 'eta' | 'secondsLeft'>
+type Progress = Pick<NodeOperationStatus, 'state' | 'startedAt' | 'counts' | 'eta' | 'secondsLeft' | 'deadline'>
 
 const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress =>
   omitUndefined({ state, startedAt, counts })
@@ -100,7 +112,17 @@ function held(facts: RunFacts, before: NodeOperationStatus, phase: OperationPhas
     startedAt: facts.lock.startedAt,
     counts,
     ...estimate(facts, phase),
+    deadline: ENDS.has(phase) ? undefined : cancelDeadline(facts),
   })
+}
+
+const MINUTE_MS = 60_000
+
+/** Returns when the last node of a cancelled operation times out. It is rounded up, because some waits move it with every reconcile. */
+function cancelDeadline(facts: RunFacts): string | undefined {
+  if (!isCancelled(facts.observed) || facts.entries.size === 0) return undefined
+  const latest = Math.max(...[...facts.entries.keys()].map((name) => deadlineOf(facts, name)))
+  return formatTimestamp(Math.ceil(latest / MINUTE_MS) * MINUTE_MS)
 }
 
 type Nodes = NonNullable<NodeOperationStatus['nodes']>

@@ -9,7 +9,7 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Batch, BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeSettings } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -37,7 +37,7 @@ import { deferred } from '../schedule/gate.ts'
 import { releaseNode } from '../state/action.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
 import { isDue, unplannedOutage } from '../state/command.ts'
-import { setLock } from '../state/held-cluster.ts'
+import { setCluster } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { describeUnreported, restorable } from '../state/out-of-date.ts'
@@ -54,6 +54,7 @@ import {
 } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { growingPool } from './beside-autoscalers.ts'
+import { formerSettingsToStore } from './former-settings.ts'
 import { freezesOf, frozen, wait } from './wait.ts'
 
 /** The parts of planning between batches that differ among restarts, rotations and retirements. */
@@ -288,8 +289,14 @@ export function batchWith(facts: RunFacts, { group, members, rank }: BatchSelect
 
 export function claim(facts: RunFacts, pick: BatchSelection): Step {
   const batch = batchWith(facts, pick, pick.members.map(entryOf))
+  const { cluster } = facts.observed
+  const status = omitUndefined<ManagedClusterStatus>({
+    ...cluster.status,
+    formerSettings: formerSettingsToStore(facts),
+    operation: { ...beforeBatch(facts, pick.members), batch },
+  })
   return {
-    actions: [setLock(facts.observed.cluster, { ...beforeBatch(facts, pick.members), batch })],
+    actions: [setCluster(cluster, status)],
     notes: [
       note(NodeReason.BatchClaimed, `next: ${named(pick.members)} (${pick.message})`),
       ...foreignCordonNotes(pick.members.flatMap(({ node }) => node ?? [])),

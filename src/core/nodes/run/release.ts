@@ -38,6 +38,7 @@ import { isProviderLost, isServing, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes } from '../state/suspect.ts'
+import { formerSettingsAfter } from './former-settings.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
   describeInterruptions,
@@ -176,6 +177,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
       outcome.phase === 'Succeeded' && facts.profile.fate === 'Replaced' ? undefined : neededLabelsOf(facts),
     unprovenNodes: unprovenNodesAfter(facts, outcome),
     unverifiedNodes: unverifiedNodesAfter(facts),
+    formerSettings: formerSettingsAfter(facts, outcome),
     owedHooks: bounded(owedHooks(facts)),
     jobWaits: jobWaitsAfter(facts, workOf(facts).queue[0]?.candidates ?? []),
     state: endOf(facts, facts.lock, outcome),

@@ -59,7 +59,7 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
     judgedBy: judgedBy(facts, outcome),
     suspects: bounded(suspects(facts), MAX_LISTED),
     isChangeInDoubt: isChangeInDoubt(facts) || undefined,
-    formerSettings: outcome.phase === 'Failed' ? bounded(formerSettings(facts), MAX_LISTED) : undefined,
+    formerSettings: outcome.phase === 'Failed' || outcome.phase === 'Cancelled' ? formerSettings(facts) : undefined,
     leftOut: bounded(
       leftOut(facts, outcome).map((one) => ({ ...one, message: truncate(one.message) })),
       MAX_LISTED,
