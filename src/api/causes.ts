@@ -224,3 +224,6 @@ export function describeDrainCause(
     .filter(Boolean)
     .join(': ')
 }
+
+/** The part of a headline which says that users were affected, although every workload may have kept a Ready pod. */
+export const SERVICE_CHECK_FAILED = 'A service check failed'

@@ -159,6 +159,3 @@ export const NodeCauseSchema = object("The main obstacle to the node's drain, or
   ),
   message: optional(text('A description of the cause, and how to fix it.', { maxLength: 512 })),
 })
-
-/** The part of a headline which says that users were affected, although every workload may have kept a Ready pod. */
-export const SERVICE_CHECK_FAILED = 'A service check failed'

@@ -1,13 +1,13 @@
 import { withoutCodes } from '../../api/causes.ts'
 import { type Item, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
-import { Action, Dialog, Field, type Submission } from '../parts/dialog.tsx'
+import { Action } from '../parts/dialog.tsx'
 import { Card, Elapsed, Empty, List, Loading, View } from '../parts/layout.tsx'
 import { Prose } from '../parts/prose.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
-import { call } from '../session.ts'
 import { ClusterNotices, headingOf } from './clusters.tsx'
 import { failedOperation, mayResume } from './failed-operation.tsx'
+import { FreezeAction } from './freeze.tsx'
 import { Nodes } from './nodes.tsx'
 import { Operation } from './operation.tsx'
 import { RolloutDialog } from './rollout-dialog.tsx'
@@ -56,53 +56,11 @@ function Tools({ cluster, canResume }: { cluster: ClusterItem; canResume: boolea
   if (!cluster.may.includes('rollout')) return null
   return (
     <>
-      {cluster.freezes ? (
-        <Action label="Unfreeze" dialog={<UnfreezeDialog cluster={cluster} />} />
-      ) : (
-        <Action label="Freeze" dialog={<FreezeDialog cluster={cluster} />} />
-      )}
+      <FreezeAction cluster={cluster} />
       {!cluster.operation && (
         <Action label="Roll nodes" primary={!canResume} dialog={<RolloutDialog cluster={cluster} />} />
       )}
     </>
-  )
-}
-
-function FreezeDialog({ cluster: { name } }: { cluster: ClusterItem }) {
-  const onSubmit = async ({ field }: Submission) => {
-    const reason = field('reason')
-    await call('freezeCluster', { params: { name }, body: reason === undefined ? {} : { reason } })
-    return `You froze ${name}.`
-  }
-  return (
-    <Dialog title={`Freeze ${name}`} confirm="Freeze" onSubmit={onSubmit}>
-      <p>Nodes in progress finish. Nothing new starts until you unfreeze the cluster.</p>
-      <Field name="reason" label="Reason (optional)" />
-    </Dialog>
-  )
-}
-
-function UnfreezeDialog({ cluster: { name, freezes = [] } }: { cluster: ClusterItem }) {
-  const onSubmit = async ({ field }: Submission) => {
-    const { frozen } = await call('unfreezeCluster', {
-      params: { name },
-      query: { all: field('all') ? 'true' : 'false' },
-    })
-    if (frozen !== undefined) throw new Error(`The cluster is still frozen by somebody else: ${frozen}`)
-    return `You unfroze ${name}.`
-  }
-  return (
-    <Dialog title={`Unfreeze ${name}`} confirm="Unfreeze" onSubmit={onSubmit}>
-      <p>This lifts your own freeze, and the one that Kobe sets after a failure. A frozen operation then continues.</p>
-      {freezes.map((freeze) => (
-        <p key={freeze.name} class="muted">
-          {freeze.requestedBy ?? freeze.name}: {freeze.reason}
-        </p>
-      ))}
-      <label class="toggle">
-        <input type="checkbox" name="all" /> Also lift the freezes of others
-      </label>
-    </Dialog>
   )
 }
 

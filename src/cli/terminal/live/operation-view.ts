@@ -2,10 +2,7 @@
 
 import { withoutCodes } from '../../../api/causes.ts'
 import { type RemedySubject, remedyText } from '../../../api/remedy.ts'
-import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { SERVICE_CHECK_FAILED } from '../../../api/v1alpha1/operation-result.ts'
 import { elapsed } from '../../../base/short-duration.ts'
-import { someOf } from '../../../base/some-of.ts'
 import type { Answer } from '../../../client/api.ts'
 import { isBlocked } from '../../../client/node-steps.ts'
 
@@ -131,20 +128,3 @@ export const holdKind = ({ hold, message }: Partial<OperationView> = {}): HoldKi
 /** Returns true if the message of an ended operation says more than how many nodes it changed. */
 export const hasRemarks = ({ result, message = '' }: OperationView): boolean =>
   result === undefined ? message.includes('. ') : message !== result.summary
-
-/**
- * Returns a sentence that says which workloads are down, or that none is. Returns undefined if that is unknown, or if
- * the result's headline already says it.
- */
-export function outageText({ gaps, result, message, reason }: OperationView): string | undefined {
-  const down = (gaps?.items ?? []).filter(({ ongoing }) => ongoing).map(({ name }) => name)
-  if (down.length > 0) return result?.headline ? undefined : `Down: ${someOf(down)}`
-  // Even without an ongoing gap, the headline can name workloads that have been down since an earlier operation. Saying
-  // that nothing is down would contradict it.
-  if (result?.headline?.startsWith('Down: ')) return undefined
-  // A service can suffer while all of its pods are Ready, so it would mislead to say that nothing went down.
-  const hasSuffered = [result?.headline, message].some((text) => text?.includes(SERVICE_CHECK_FAILED))
-  if (hasSuffered || reason === NodeReason.HealthCheckFailing) return undefined
-  if (gaps === undefined || [gaps.unwatched, gaps.stopped].some(Boolean)) return undefined
-  return gaps.items?.length ? 'Every workload that went down is back' : 'No workload went down'
-}

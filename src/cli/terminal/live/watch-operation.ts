@@ -2,6 +2,7 @@
 
 import { withoutCodes } from '../../../api/causes.ts'
 import { resumeCommand } from '../../../api/remedy.ts'
+import { outageText } from '../../../client/describe-outages.ts'
 import { describeBasis } from '../../../client/describe-report.ts'
 import { KobeError } from '../../../client/errors.ts'
 import { followOperation, type OperationNote, type OperationView } from '../../../client/follow-operation.ts'
@@ -9,7 +10,7 @@ import type { CommandContext } from '../../define-command.ts'
 import { interruptCode } from '../../interrupt.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
 import { printGaps } from './gap-table.ts'
-import { hasRemarks, nextStep, outageText, phaseText } from './operation-view.ts'
+import { hasRemarks, nextStep, phaseText } from './operation-view.ts'
 import { createPresenter } from './presenter.ts'
 
 export interface Watched {

@@ -1,8 +1,8 @@
 /** Says in the result of an operation what its trials have not covered, and how far a suspect change has spread. */
 
+import { SERVICE_CHECK_FAILED } from '../../../api/causes.ts'
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { SERVICE_CHECK_FAILED } from '../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../base/plural.ts'
 import { controllerKey } from '../../drain/pod.ts'
 import { failingOnTargets } from '../availability/proof/moved-pods.ts'

@@ -1,0 +1,28 @@
+/** Says whether a node operation has taken workloads down, for the CLI and the web page. */
+
+import { SERVICE_CHECK_FAILED } from '../api/causes.ts'
+import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../base/some-of.ts'
+import type { Answer } from './operations.ts'
+
+/**
+ * Returns a sentence that says which workloads are down, or that none is. Returns undefined if that is unknown, or if
+ * the result's headline already says it.
+ */
+export function outageText({
+  gaps,
+  result,
+  message,
+  reason,
+}: Pick<Answer<'getOperation'>, 'gaps' | 'result' | 'message' | 'reason'>): string | undefined {
+  const down = (gaps?.items ?? []).filter(({ ongoing }) => ongoing).map(({ name }) => name)
+  if (down.length > 0) return result?.headline ? undefined : `Down: ${someOf(down)}`
+  // Even without an ongoing gap, the headline can name workloads that have been down since an earlier operation. Saying
+  // that nothing is down would contradict it.
+  if (result?.headline?.startsWith('Down: ')) return undefined
+  // A service can suffer while all of its pods are Ready, so it would mislead to say that nothing went down.
+  const hasSuffered = [result?.headline, message].some((text) => text?.includes(SERVICE_CHECK_FAILED))
+  if (hasSuffered || reason === NodeReason.HealthCheckFailing) return undefined
+  if (gaps === undefined || [gaps.unwatched, gaps.stopped].some(Boolean)) return undefined
+  return gaps.items?.length ? 'Every workload that went down is back' : 'No workload went down'
+}
