@@ -7,7 +7,7 @@ import { replay } from '../usage/replay.ts'
 import { planPool } from './plan-pool.ts'
 import { optionsInForce } from './resolve-options.ts'
 import { previewEdit } from './revisions/preview.ts'
-import { scheduledSizes } from './schedule.ts'
+import { describeSchedule, lineInForce, scheduledSizes } from './schedule.ts'
 
 // T0 is a Monday at 12:00 UTC.
 const noon = (size: number, timeZone?: string) => ({
@@ -30,6 +30,20 @@ describe('a schedule', () => {
     const spec = { size: 2, schedule }
     const options = optionsInForce(aPool(spec, { status: statusOf(spec) }))
     expect(options).toMatchObject({ warm: size, floor: size, ceiling: size + 10 })
+  })
+
+  test.each([
+    ['the largest open window', [noon(5), noon(7, 'Asia/Tokyo'), noon(7)], 2],
+    ['the other times', [noon(2, 'Asia/Tokyo')], 1],
+    ['a window that it fills for', [{ start: '12:01', end: '13:00', size: 9 }], 0],
+  ])('marks as in force %s', (_title, schedule, index) => {
+    const spec = { size: 2, schedule }
+    expect(lineInForce(aPool(spec, { status: statusOf(spec) }), T0)).toBe(index)
+  })
+
+  test('says what a window above maxClusters gets', () => {
+    const { spec } = aPool({ size: 2, maxClusters: 4, schedule: [noon(8)] })
+    expect(describeSchedule(spec)[0]).toBe('8 every day from 11:00 to 13:00 in UTC (limited to 4 by spec.maxClusters)')
   })
 
   test('names a window with an unknown time zone, and one above maxClusters', () => {

@@ -150,10 +150,26 @@ export const ignoredWindows = memoize((spec: PoolSpec): string[] =>
 
 /** Describes a schedule with one line for each window, such as `10 on Mon, Tue from 08:00 to 18:00 in UTC`. */
 export function describeSchedule(spec: PoolSpec): string[] {
+  const remarkOn = (window: Window): string => {
+    if (!hasKnownZone(window)) return ' (no effect: unknown time zone)'
+    const { ceiling } = resolvePoolOptions(spec, 1, window.size)
+    return window.size > ceiling ? ` (limited to ${ceiling} by ${ceilingField(spec)})` : ''
+  }
   const lines = (spec.schedule ?? []).map((window) => {
     const { size, days, start, end, timeZone = 'UTC' } = window
     const when = days === undefined ? 'every day' : `on ${days.join(', ')}`
-    return `${size} ${when} from ${start} to ${end} in ${timeZone}${hasKnownZone(window) ? '' : ' (no effect: unknown time zone)'}`
+    return `${size} ${when} from ${start} to ${end} in ${timeZone}${remarkOn(window)}`
   })
   return lines.length === 0 ? [] : [...lines, `${unscheduledSize(spec)} at other times`]
+}
+
+/** Returns the index of the line of `describeSchedule` that gives the pool its size now, if the pool has a schedule. */
+export function lineInForce({ spec: { schedule = [] }, status }: ClusterPool, now: number): number | undefined {
+  if (status?.schedule === undefined) return undefined
+  const { size, fillingFor } = status.schedule
+  const at = parseTimestamp(fillingFor) ?? now
+  const isOpen = (window: Window): boolean =>
+    occurrences(window, { start: at, end: at + 1 }).some(({ start, end }) => start <= at && at < end)
+  const index = schedule.findIndex((window) => window.size === size && hasKnownZone(window) && isOpen(window))
+  return index === -1 ? schedule.length : index
 }

@@ -8,7 +8,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
 import { awaitsAddons } from '../../core/pool/addon-workloads.ts'
 import { FAILING_AFTER } from '../../core/pool/phase.ts'
-import { optionsInForce } from '../../core/pool/resolve-options.ts'
+import { optionsInForce, resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import {
   describePause,
   describePin,
@@ -93,7 +93,13 @@ export function scheduleView(pool: ClusterPool): PoolView['schedule'] {
   const windows = describeSchedule(pool.spec)
   if (windows.length === 0) return undefined
   const { nextSize, nextChangeAt, fillingFor } = pool.status?.schedule ?? {}
-  return omitUndefined({ windows, size: optionsInForce(pool).warm, nextSize, nextChangeAt, fillingFor })
+  // A window may ask for more members than the pool may have.
+  const [size = 0, next] = [pool.status?.schedule?.size, nextSize].map((asked) => {
+    const { warm, ceiling } = resolvePoolOptions(pool.spec, 1, asked)
+    return Math.min(warm, ceiling)
+  })
+  const change = nextSize === undefined || next === size ? {} : { nextSize: next, nextChangeAt }
+  return omitUndefined({ windows, size, ...change, fillingFor })
 }
 
 export function stalledView(pool: ClusterPool): PoolView['stalled'] {
