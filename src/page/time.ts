@@ -17,11 +17,20 @@ export function setServerTime(header: string | null): void {
 }
 
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
+const MINUTE = new Intl.DateTimeFormat(undefined, {
+  hour: '2-digit',
+  minute: '2-digit',
+  hourCycle: 'h23',
+  timeZoneName: 'short',
+})
 const DAY = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
 
 /** Formats a time in the local time zone, with the date unless it is today. */
-export function momentOf(at: string | number): string {
+export function momentOf(at: string | number, time = TIME): string {
   const date = new Date(at)
   if (Number.isNaN(date.getTime())) return `${at}`
-  return DAY.format(date) === DAY.format() ? TIME.format(date) : `${DAY.format(date)} ${TIME.format(date)}`
+  return DAY.format(date) === DAY.format() ? time.format(date) : `${DAY.format(date)} ${time.format(date)}`
 }
+
+/** Does the same without seconds, and names the zone. A schedule beside it may be in another one. */
+export const minuteOf = (at: string): string => momentOf(at, MINUTE)

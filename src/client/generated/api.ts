@@ -13758,6 +13758,10 @@ export interface Operations {
          */
         floor: number
         /**
+         * The index in `schedule.windows` of the line that applies now.
+         */
+        windowInForce?: number
+        /**
          * The planner's current notes, one for each reason.
          *
          * Items: One decision, or one decision not to act, and why.
@@ -14960,6 +14964,10 @@ export interface Operations {
          * State of its machine, unless the machine is running and its Node is Ready.
          */
         machine?: string
+        /**
+         * For an extra machine of a rotation: the node that it replaces, while that still exists.
+         */
+        replaces?: string
         /**
          * Whether it is cordoned.
          */

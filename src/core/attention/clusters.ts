@@ -108,7 +108,6 @@ function freezes({ cluster, name, operation }: Subject): Found[] {
       reason: failure.reason,
       cause: failure.message,
       ...remedyOfFreeze(name, failure.reason, lock?.freeze?.obstacle),
-      ...(operation?.status?.hold?.formerSettings && remedyInTwoParts(remedySubjectOf(operation))),
     }
   })
   const inSpec = cluster.spec.policy.freeze

@@ -29,6 +29,7 @@ const PoolItem = object('One pool.', {
     text("An addon's name, with the name and version of a chart from a repository."),
   ),
   floor: count('Ready members that an upgrade must leave.'),
+  windowInForce: optional(count('The index in `schedule.windows` of the line that applies now.')),
   notes: array("The planner's current notes, one for each reason.", NoteView),
   may: may(['lease', 'undo', 'pause', 'resume']),
 })
@@ -83,6 +84,7 @@ const NodeItem = object('One node.', {
   zone: optional(text('Zone of its machine.')),
   ready: optional(flag('Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.')),
   machine: optional(text('State of its machine, unless the machine is running and its Node is Ready.')),
+  replaces: optional(text('For an extra machine of a rotation: the node that it replaces, while that still exists.')),
   cordoned: optional(flag('Whether it is cordoned.')),
   outdated: optional(text('Why a rollout would restart it; absent if it is up to date.')),
 })

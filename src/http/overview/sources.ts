@@ -24,6 +24,7 @@ import { inPlainWords } from '../../core/pool/plain-words.ts'
 import { optionsInForce } from '../../core/pool/resolve-options.ts'
 import { usefulCommands } from '../../core/pool/revisions/commands.ts'
 import { revisionOfMember } from '../../core/pool/revisions/history.ts'
+import { lineInForce } from '../../core/pool/schedule.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { keyOf } from '../../kube/object-key.ts'
 import { verbsFor } from '../auth/cluster-access.ts'
@@ -122,7 +123,7 @@ function poolEntry({ observePool, clock }: HttpDeps, applied: ClusterPool): Entr
   const { floor, ceiling } = optionsInForce(pool)
   const backend = pool.spec.backend.type
   const embeddedPods = observed?.capabilities.gates.has('DeploymentReady') ? 'simulated' : 'none'
-  const item: Omit<Item<'pools'>, 'may'> = {
+  const item = omitUndefined<Omit<Item<'pools'>, 'may'>>({
     ...poolView(pool),
     backend,
     version: pool.spec.cluster.version,
@@ -132,8 +133,9 @@ function poolEntry({ observePool, clock }: HttpDeps, applied: ClusterPool): Entr
       chart?.version ? `${name} (${chart.name} ${chart.version})` : name,
     ),
     floor,
+    windowInForce: lineInForce(pool, clock.now()),
     notes: [...new Map(notes.map((note) => [note.reason, { ...note, message: inPlainWords(note.message) }])).values()],
-  }
+  })
   const commands = observed === undefined ? [] : granted(usefulCommands(observed))
   return personalEntry<'pools', 'may'>(item, ({ rule }) => {
     if (!mayUsePool(rule, name)) return undefined
@@ -253,18 +255,24 @@ export function nodeSource(deps: HttpDeps, name: string): Source {
     async read() {
       const cluster = caches.clusters.get(namespace, name)
       const rows = cluster === undefined ? [] : await insight.nodes(cluster)
-      return rows.map((row) => sharedEntry(nodeItem(row), maySee))
+      const spares = cluster?.status?.replacements?.filter(({ replaces }) => rows.some((row) => row.name === replaces))
+      const replaced = new Map(spares?.map((one) => [one.name, one.replaces]))
+      return rows.map((row) => sharedEntry(nodeItem(row, replaced.get(row.name)), maySee))
     },
   }
 }
 
-function nodeItem({ name, group, zone, ready, machine, cordon = 'none', ...row }: NodeRow): Item<'nodes'> {
+function nodeItem(
+  { name, group, zone, ready, machine, cordon = 'none', ...row }: NodeRow,
+  replaces?: string,
+): Item<'nodes'> {
   return omitUndefined({
     name,
     group,
     zone,
     ready,
     machine: ready && machine === 'Running' ? undefined : machine,
+    replaces,
     cordoned: cordon !== 'none' || undefined,
     outdated: [...row.outOfDate, row.restartRequired ?? []].flat().join('; ') || undefined,
   })

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { type Attention, describeObjects, mostUrgentFirst } from '../../client/describe-attention.ts'
 import { Elapsed, List, Notice } from './layout.tsx'
 import { Prose, Sentence } from './prose.tsx'
@@ -8,8 +9,13 @@ const TONES = { error: 'bad', warning: 'warn', note: 'idle' } as const
 const toneOf = ({ name, severity }: Attention): (typeof TONES)[Attention['severity']] =>
   name.endsWith('/outcome') && severity === 'warning' ? 'bad' : TONES[severity]
 
-/** `button` is the label of a button on the page that does what the entry's command does. */
-type Shown = Attention & { readonly button?: string | undefined }
+export interface Shown extends Attention {
+  /** The label of a button on the page that does what the entry's command does. */
+  readonly button?: string | undefined
+  /** What to do, in place of the advice and the command. */
+  readonly next?: string | undefined
+  readonly tools?: ComponentChildren
+}
 
 export function AttentionList({ entries }: { entries: readonly Shown[] }) {
   if (entries.length === 0) return null
@@ -24,9 +30,11 @@ export function AttentionList({ entries }: { entries: readonly Shown[] }) {
 }
 
 function Entry({ entry }: { entry: Shown }) {
-  const { title, cause, advice, command, since, pool, cluster, button } = entry
+  const { title, cause, advice, command, since, pool, cluster, button, tools } = entry
   const link = cluster ? `#/clusters/${cluster}` : pool && `#/pools/${pool}`
   const isInCause = advice === undefined && cause.includes(button ? `the ${button} button` : `\`${command}\``)
+  const action = button ? `press ${button}` : `run \`${command}\``
+  const next = entry.next ?? [advice, action].filter(Boolean).join(', then ')
   return (
     <Notice tone={toneOf(entry)}>
       <strong>{link ? <a href={link}>{title}</a> : title}</strong>
@@ -35,8 +43,7 @@ function Entry({ entry }: { entry: Shown }) {
       </p>
       {!isInCause && (
         <p>
-          Next: {advice && <Prose text={`${advice}, then `} />}
-          <Prose text={button ? `press ${button}` : `run \`${command}\``} />
+          Next: <Prose text={next} />
         </p>
       )}
       <p class="muted">
@@ -44,6 +51,7 @@ function Entry({ entry }: { entry: Shown }) {
         {since && ' · for '}
         {since && <Elapsed at={since} />}
       </p>
+      <div class="tools">{tools}</div>
     </Notice>
   )
 }

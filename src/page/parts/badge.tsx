@@ -4,14 +4,14 @@ export type Tone = 'good' | 'busy' | 'held' | 'warn' | 'bad' | 'idle'
 export type Look = readonly [tone: Tone, icon: IconName]
 
 const LOOKS: readonly (readonly [Look, RegExp])[] = [
-  [['good', 'check'], /^(Healthy|Ready|Running|Succeeded|Complete)$/],
+  [['good', 'check'], /^(Healthy|Ready|Running|Succeeded|Complete|InForce)$/],
   [['held', 'person'], /^(Leased|Bound)$/],
   [['warn', 'outdated'], /^(Outdated|Pinned|Restored)$/],
   [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|Kept|Paused)$/],
   [['warn', 'clock'], /^(Pending|Queued|Untried)$/],
   [
     ['bad', 'alert'],
-    /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|(Upgrade|Template)Failed|Down|Not ready)$/,
+    /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|(Upgrade|Template)Failed|(Workload)?Down|Not ready)$/,
   ],
   [['idle', 'cross'], /^(Released|Expired|Cancelled|Refused|Superseded|Recycling)$/],
   [['idle', 'pause'], /^(Idle|Stopped|Created|Unknown)$/],

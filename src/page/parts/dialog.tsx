@@ -17,17 +17,30 @@ export function closeDialog(): void {
   opened.value = null
 }
 
-export const Action = (props: { label: string; primary?: boolean; dialog: ComponentChildren }) => (
-  <button
-    type="button"
-    class={props.primary ? 'primary' : undefined}
-    onClick={() => {
-      opened.value = { dialog: props.dialog }
-    }}
-  >
-    {props.label}
-  </button>
-)
+/** Moves the focus to the view. A keyboard user would otherwise start again at the top of the page when a focused button goes. */
+const focusView = (): void => document.querySelector('main')?.focus({ preventScroll: true })
+
+export function Action(props: { label: string; primary?: boolean; dialog: ComponentChildren }) {
+  const button = useRef<HTMLButtonElement>(null)
+  useLayoutEffect(() => {
+    const own = button.current
+    return () => {
+      if (document.activeElement === own) focusView()
+    }
+  }, [])
+  return (
+    <button
+      ref={button}
+      type="button"
+      class={props.primary ? 'primary' : undefined}
+      onClick={() => {
+        opened.value = { dialog: props.dialog }
+      }}
+    >
+      {props.label}
+    </button>
+  )
+}
 
 export interface Submission {
   /** Returns the trimmed text of a form field, or undefined if it is empty. */
@@ -52,12 +65,23 @@ interface DialogProps {
 
 const newKey = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-')
 
+/** Replaces the API's names of a form's fields with their labels. A name that is an ordinary word is replaced only as the subject of a sentence. */
+function withLabels(message: string, dialog: HTMLDialogElement | null): string {
+  const inputs = [...(dialog?.querySelectorAll<HTMLInputElement>('input[type=text]') ?? [])]
+  return inputs.reduce((text, { name, labels }) => {
+    const label = labels?.[0]?.textContent?.replace(' (optional)', '') ?? name
+    if (label.toLowerCase().includes(name)) return text
+    const start = /^[a-z]+$/.test(name) ? '(?<=^|\\. )' : ''
+    return text.replace(new RegExp(`${start}\`?\\b${name}\\b\`?`, 'gi'), `"${label}"`)
+  }, message)
+}
+
 function useSubmit({ title, onSubmit, onEdit }: DialogProps, dialog: RefObject<HTMLDialogElement | null>) {
   const [state, setState] = useState<{ isBusy?: boolean; problem?: string }>({})
   const key = useRef(newKey())
   const isOpen = () => dialog.current?.open === true
   const fail = (error: unknown): void => {
-    if (isOpen()) setState({ problem: errorMessage(error) })
+    if (isOpen()) setState({ problem: withLabels(errorMessage(error), dialog.current) })
     else announceFailure(`${title.replace(/\?$/, '')}: ${errorMessage(error)}`)
   }
   const submit = async (form: HTMLFormElement): Promise<void> => {
@@ -96,7 +120,9 @@ export function Dialog(props: DialogProps) {
   const [opening] = useState(opened.peek())
   // The browser fires `close` asynchronously. A click may have opened the next dialog by then, and that one must stay open.
   const onClose = (): void => {
-    if (opened.peek() === opening) closeDialog()
+    if (opened.peek() !== opening) return
+    closeDialog()
+    if (!document.activeElement?.closest('main, header')) focusView()
   }
   return (
     <dialog ref={dialog} class={props.wide ? 'wide' : undefined} aria-labelledby="dialog-title" onClose={onClose}>
@@ -130,6 +156,7 @@ export function Dialog(props: DialogProps) {
 }
 
 interface FieldProps {
+  /** The name of the field in the HTTP API, so that an error can be shown with the label instead. */
   readonly name: string
   readonly label: string
   readonly placeholder?: string | undefined

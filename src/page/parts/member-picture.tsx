@@ -16,11 +16,12 @@ export const isUpgrading = (members: readonly Member[]): boolean =>
   members.some(({ outdated, state }) => outdated && state !== 'leased' && state !== 'quarantined')
 
 export function MemberPicture({ pool, members }: { pool: Item<'pools'>; members: readonly Member[] }) {
-  const isDense = Math.max(members.length, pool.policy.warmTarget) > MAX_LARGE_TILES
+  const target = Math.min(pool.policy.warmTarget, pool.limit)
+  const isDense = Math.max(members.length, target) > MAX_LARGE_TILES
   const picture = useMovingTiles(!isDense)
   const lane = (...states: Member['state'][]) => members.filter(({ state }) => states.includes(state)).reverse()
   const failed = lane('unhealthy', 'quarantined')
-  const places = { floor: isUpgrading(members) ? pool.floor : 0, target: pool.policy.warmTarget }
+  const places = { floor: isUpgrading(members) ? pool.floor : 0, target }
   return (
     <>
       <div ref={picture} class={isDense ? 'lanes dense' : 'lanes'}>

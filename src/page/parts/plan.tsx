@@ -15,12 +15,16 @@ type PlannedNode = Plan['batches'][number]['nodes'][number]
 export const canStart = ({ refused, totalNodes, settingsChanges }: Plan): boolean =>
   refused === undefined && (totalNodes > 0 || settingsChanges !== undefined)
 
-export function PlanPreview({ plan }: { plan: Plan }) {
+/** With `scrolls`, the plan moves to the top of its dialog. Below a form, it would lie under the buttons on a small screen. */
+export function PlanPreview({ plan, scrolls }: { plan: Plan; scrolls?: boolean }) {
   const { refused, totalNodes, batches, estimateMs, notes, leftOut, groups } = plan
   const duration = plan.estimateUnknown ? 'duration unknown' : `about ${shortDuration(estimateMs)}`
   const heading = useRef<HTMLHeadingElement>(null)
   // Focus moves to the heading. Otherwise a second Enter would start the rollout before the user has read its plan.
-  useLayoutEffect(() => heading.current?.focus(), [])
+  useLayoutEffect(() => {
+    heading.current?.focus()
+    if (scrolls) heading.current?.scrollIntoView()
+  }, [])
   // Interruptions get notices of their own, because the user must see them and the list of remarks shows only its first few.
   const interruptions = notes.filter(({ reason }) => reason === 'Interruption')
   const remarks = [

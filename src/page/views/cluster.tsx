@@ -5,11 +5,11 @@ import { Action } from '../parts/dialog.tsx'
 import { Card, Elapsed, Empty, List, Loading, View } from '../parts/layout.tsx'
 import { Prose } from '../parts/prose.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
-import { ClusterNotices, headingOf } from './clusters.tsx'
-import { failedOperation, mayResume } from './failed-operation.tsx'
+import { ClusterNotices, headingOf, Summary } from './clusters.tsx'
+import { mayResume, stoppedOperation } from './failed-operation.tsx'
 import { FreezeAction } from './freeze.tsx'
 import { Nodes } from './nodes.tsx'
-import { Operation } from './operation.tsx'
+import { kindOfOperation, Operation } from './operation.tsx'
 import { RolloutDialog } from './rollout-dialog.tsx'
 
 type ClusterItem = Item<'clusters'>
@@ -32,21 +32,27 @@ export function Cluster({ name }: { name: string }) {
     )
   const own = operations.filter((operation) => operation.cluster === name)
   const running = own.filter(({ ended }) => !ended)
-  const failed = failedOperation(cluster, own)
-  const canResume = mayResume(cluster, failed)
+  const stopped = stoppedOperation(cluster, own)
+  const last = cluster.operation ? undefined : own.find((one) => one.name === cluster.lastOperation?.name)
+  const canResume = mayResume(cluster, stopped)
   const steps = [
-    ...(failed?.nodes.filter(({ step }) => step === 'Failed') ?? []),
+    ...(stopped?.nodes.filter(({ step }) => step === 'Failed') ?? []),
     ...running.flatMap((operation) => operation.nodes),
   ]
   return (
-    <View title={name} {...headingOf(cluster)} tools={<Tools cluster={cluster} canResume={canResume} />}>
-      <ClusterNotices cluster={cluster} showsFailure={failed !== undefined} />
-      {failed && <Operation operation={failed} cluster={cluster} />}
+    <View title={name} {...headingOf(cluster, running)} tools={<Tools cluster={cluster} canResume={canResume} />}>
+      <ClusterNotices cluster={cluster} shown={stopped ?? running.find(({ phase }) => phase === 'Frozen')} />
+      {stopped && <Operation operation={stopped} cluster={cluster} />}
       {running.map((operation) => (
         <Operation key={operation.name} operation={operation} cluster={cluster} />
       ))}
-      <Nodes cluster={cluster} nodes={nodes} steps={steps} wereRestored={failed?.reason === 'Restored'} />
-      <History operations={own.filter((operation) => operation.ended && operation !== failed)} />
+      {last && last !== stopped && (
+        <section class="card" aria-label="Last operation">
+          <Summary operation={last} cluster={cluster} />
+        </section>
+      )}
+      <Nodes cluster={cluster} nodes={nodes} steps={steps} wereRestored={stopped?.reason === 'Restored'} />
+      <History operations={own.filter((operation) => operation.ended && operation !== stopped)} />
       <RecentEvents events={events} />
     </View>
   )
@@ -70,10 +76,10 @@ function History({ operations }: { operations: readonly Item<'operations'>[] }) 
   return (
     <Card title="Earlier operations">
       <List class="rows earlier" items={newestFirst} first={5}>
-        {({ name, type, phase, refused, message, endedAt, requestedBy }) => (
+        {({ name, phase, refused, message, endedAt, requestedBy, ...kind }) => (
           <>
             <div>
-              <strong>{type}</strong>
+              <strong>{kindOfOperation(kind)}</strong>
               <p class="muted">
                 <a href={`#/operations/${name}`}>{name}</a>
                 {requestedBy && ` · by ${requestedBy}`}

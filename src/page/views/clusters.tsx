@@ -1,18 +1,23 @@
 import { withoutCodes } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
+import type { Shown } from '../parts/attention.tsx'
 import { Badge } from '../parts/badge.tsx'
-import { Card, Empty, Filter, List, Loading, NoMatch, Notice, View } from '../parts/layout.tsx'
+import { Card, Elapsed, Empty, Filter, List, Loading, NoMatch, Notice, View } from '../parts/layout.tsx'
 import { Prose, Sentence } from '../parts/prose.tsx'
 import { filtered } from '../route.ts'
-import { failedOperation, Recovery, Trouble } from './failed-operation.tsx'
-import { Progress } from './operation.tsx'
+import { nextStep, Recovery, stoppedOperation, Trouble } from './failed-operation.tsx'
+import { describeFreeze, FreezeAction } from './freeze.tsx'
+import { kindOfOperation, Progress, stateOfOperation } from './operation.tsx'
+import { hasOutage, Outages } from './outages.tsx'
 
 type Cluster = Item<'clusters'>
+type OperationItem = Item<'operations'>
 
 const statesOf = ({ state, frozen }: Cluster): string[] => (frozen === undefined ? [state] : [state, 'Frozen'])
 
-export function headingOf(cluster: Cluster) {
+/** The state of a cluster comes from its nodes, so a badge is added while one of `operations` has a workload down. */
+export function headingOf(cluster: Cluster, operations: readonly OperationItem[]) {
   const { groups, version, upgradingTo, provider, policy } = cluster
   const facts = [
     plural(
@@ -24,27 +29,27 @@ export function headingOf(cluster: Cluster) {
     policy && `${policy.mode.toLowerCase()} mode`,
   ]
   return {
-    badges: statesOf(cluster).map((state) => <Badge key={state} state={state} />),
+    badges: [...statesOf(cluster), ...(operations.some(hasOutage) ? ['WorkloadDown'] : [])].map((state) => (
+      <Badge key={state} state={state} />
+    )),
     about: facts.filter(Boolean).join(' · '),
   }
 }
 
+interface NoticesProps {
+  readonly cluster: Cluster
+  /** The operation whose trouble the view shows already. The cluster's freeze or `lastError` would say the same. */
+  readonly shown: OperationItem | undefined
+}
+
 export const ClusterNotices = ({
-  cluster: { frozen, freezes = [], lastError, policy, healthChecks = [] },
-  showsFailure,
-}: {
-  cluster: Cluster
-  /** Whether the view already shows the failed operation. If so, `lastError` is left out, because it says the same. */
-  showsFailure: boolean
-}) => (
+  cluster,
+  cluster: { frozen, lastError, policy, healthChecks = [] },
+  shown,
+}: NoticesProps) => (
   <>
-    {frozen !== undefined && (
-      <Notice tone="warn">
-        Nothing new starts while the cluster is frozen: {withoutCodes(frozen)}
-        {freezes.length > 0 && ` (by ${freezes.map(({ requestedBy, name }) => requestedBy ?? name).join(', ')})`}
-      </Notice>
-    )}
-    {lastError && !showsFailure && (
+    {frozen !== undefined && shown?.phase !== 'Frozen' && <Notice tone="warn">{describeFreeze(cluster)}</Notice>}
+    {lastError && shown?.phase !== 'Failed' && !shown?.message?.includes(lastError) && (
       <Notice tone="bad">
         The last operation stopped: <Prose text={withoutCodes(lastError)} />
       </Notice>
@@ -89,21 +94,90 @@ function Cards({ clusters, operations }: Required<Pick<Overview, 'clusters' | 'o
   )
 }
 
-function ClusterCard({ cluster, operations }: { cluster: Cluster; operations: readonly Item<'operations'>[] }) {
-  const failed = failedOperation(cluster, operations)
-  const operation = failed ?? operations.find(({ name }) => name === cluster.operation?.name)
+function ClusterCard({ cluster, operations }: { cluster: Cluster; operations: readonly OperationItem[] }) {
+  const latest = operations.find(({ name }) => name === (cluster.operation ?? cluster.lastOperation)?.name)
+  const troubled = stoppedOperation(cluster, operations) ?? (latest?.phase === 'Frozen' ? latest : undefined)
   return (
     <Card
       title={<a href={`#/clusters/${cluster.name}`}>{cluster.name}</a>}
-      {...headingOf(cluster)}
-      tools={failed && <Recovery operation={failed} cluster={cluster} />}
+      {...headingOf(cluster, latest ? [latest] : [])}
+      tools={troubled && <TroubleTools operation={troubled} cluster={cluster} />}
     >
       <Groups cluster={cluster} />
-      {operation && <Progress operation={operation} />}
-      {failed && <Trouble operation={failed} cluster={cluster} />}
-      <ClusterNotices cluster={cluster} showsFailure={failed !== undefined} />
+      {latest && <Summary operation={latest} cluster={cluster} />}
+      {troubled && <Trouble operation={troubled} cluster={cluster} />}
+      <ClusterNotices cluster={cluster} shown={troubled} />
     </Card>
   )
+}
+
+interface SummaryProps {
+  readonly operation: OperationItem
+  readonly cluster: Cluster
+}
+
+const TroubleTools = ({ operation, cluster }: SummaryProps) => (
+  <>
+    <Recovery operation={operation} cluster={cluster} />
+    {!operation.ended && <FreezeAction cluster={cluster} />}
+  </>
+)
+
+/** Shows how far an operation has come or how it has ended, and what it has taken down. */
+export const Summary = ({ operation, cluster }: SummaryProps) => (
+  <>
+    <div class="titled">
+      <a href={operation.ended ? `#/operations/${operation.name}` : `#/clusters/${cluster.name}`}>
+        {kindOfOperation(operation)} of {cluster.name}
+      </a>
+      <Badge state={stateOfOperation(operation)} />
+      {operation.endedAt && (
+        <span class="muted">
+          <Elapsed at={operation.endedAt} /> ago
+        </span>
+      )}
+    </div>
+    {operation.phase !== 'Succeeded' && <Progress operation={operation} />}
+    <Outages operation={operation} />
+  </>
+)
+
+/** Lists the operations that are running, for the first view that a user sees. */
+export function RunningOperations({ clusters = [], operations = [] }: Overview) {
+  const running = clusters.flatMap((cluster) => {
+    const operation = operations.find(({ name }) => name === cluster.operation?.name)
+    return operation === undefined ? [] : { name: cluster.name, cluster, operation }
+  })
+  if (running.length === 0) return null
+  const downFirst = running.toSorted((a, b) => Number(hasOutage(b.operation)) - Number(hasOutage(a.operation)))
+  return (
+    <Card title="Node operations">
+      <List class="stack" items={downFirst} first={5}>
+        {(one) => (
+          <div class="stack">
+            <Summary operation={one.operation} cluster={one.cluster} />
+          </div>
+        )}
+      </List>
+    </Card>
+  )
+}
+
+/** Gives an entry of the attention list the buttons that do what its commands do, if the user has them. */
+export function entryWithRecovery(entry: Shown, { clusters = [], operations = [] }: Overview): Shown {
+  const cluster = clusters.find(({ name }) => name === entry.cluster)
+  if (!cluster?.may.includes('rollout')) return entry
+  const isOfFreeze = entry.command === `kobe node unfreeze ${cluster.name}`
+  const frozen = operations.find(({ name, hold }) => name === cluster.operation?.name && hold?.formerSettings)
+  if (isOfFreeze && (frozen === undefined || entry.severity === 'note'))
+    return { ...entry, button: 'Unfreeze', tools: <FreezeAction cluster={cluster} /> }
+  const operation = isOfFreeze ? frozen : entry.name.endsWith('/outcome') && stoppedOperation(cluster, operations)
+  if (!operation) return entry
+  return {
+    ...entry,
+    next: nextStep(operation, cluster),
+    tools: <TroubleTools operation={operation} cluster={cluster} />,
+  }
 }
 
 const Groups = ({ cluster }: { cluster: Cluster }) => (

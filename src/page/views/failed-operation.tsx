@@ -1,15 +1,17 @@
-/** Shows a cluster's last operation if it has failed: why it stopped, and how to continue. */
+/** Shows an operation that has failed, was cancelled or is frozen: why it stopped, and how to continue or go back. */
+
 import type { ComponentChildren } from 'preact'
 import { withoutCodes } from '../../api/causes.ts'
 import { remedyOf } from '../../api/remedy.ts'
 import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
 import type { Item } from '../live.ts'
-import { Action } from '../parts/dialog.tsx'
+import { Action, type Submission } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
-import { canStart, PlanPreview } from '../parts/plan.tsx'
+import { canStart, type Plan, PlanPreview } from '../parts/plan.tsx'
 import { PreviewDialog } from '../parts/preview-dialog.tsx'
 import { Prose, Sentence } from '../parts/prose.tsx'
 import { call } from '../session.ts'
+import { describeFreeze } from './freeze.tsx'
 
 type ClusterItem = Item<'clusters'>
 type OperationItem = Item<'operations'>
@@ -22,38 +24,55 @@ interface Props {
 
 const GO_BACK = 'Go back'
 
-/** Returns the cluster's last operation if it failed, until another operation starts on the cluster. */
-export function failedOperation(
+/** Returns true if a cancellation has left some nodes of a rollout changed and others not, or its new settings unapplied. */
+const isCutShort = ({ phase, refused, type, progress }: OperationItem): boolean =>
+  phase === 'Cancelled' && !refused && type === 'Rollout' && progress !== undefined && progress.done < progress.total
+
+/** Returns the cluster's last operation if it has failed or was cut short, until another operation starts on the cluster. */
+export function stoppedOperation(
   { operation, lastOperation }: ClusterItem,
   operations: readonly OperationItem[],
 ): OperationItem | undefined {
-  if (operation !== undefined) return undefined
-  return operations.find(({ name, phase }) => name === lastOperation?.name && phase === 'Failed')
+  const last = operation === undefined ? operations.find(({ name }) => name === lastOperation?.name) : undefined
+  return last && (last.phase === 'Failed' || isCutShort(last)) ? last : undefined
 }
 
-export const mayResume = ({ may }: ClusterItem, failed: OperationItem | undefined): boolean =>
-  failed !== undefined && may.includes('rollout') && whyNotResumable(failed) === undefined
+export const mayResume = ({ may }: ClusterItem, stopped: OperationItem | undefined): boolean =>
+  stopped?.ended === true && may.includes('rollout') && whyNotResumable(stopped) === undefined
+
+/** Returns the settings to which this user can take the cluster back. */
+const wayBack = ({ result, hold }: OperationItem, { may }: ClusterItem): FormerSettings[] | undefined =>
+  may.includes('set') && may.includes('rollout') ? (result ?? hold)?.formerSettings : undefined
 
 /**
  * Returns the remedy with the names of the buttons that stand beside it. The server's remedy names commands, and is
  * kept for a user who has no button.
  */
-function nextStep(operation: OperationItem, { may }: ClusterItem): string | undefined {
-  const { remedy, phase, result } = operation
+export function nextStep(operation: OperationItem, cluster: ClusterItem): string | undefined {
+  const { remedy, phase } = operation
+  const back = wayBack(operation, cluster) && `choose ${GO_BACK}`
+  const resume = mayResume(cluster, operation) && 'choose Resume'
+  const either = (...steps: (string | false | undefined)[]): string => steps.filter(Boolean).join('; or ')
+  if (isCutShort(operation)) return either(resume, back) || undefined
   const advice = remedyOf(operation)?.advice
-  const isResumable = phase === 'Failed' && whyNotResumable(operation) === undefined
-  if (!remedy || !advice || !may.includes('rollout') || (phase !== 'Frozen' && !isResumable)) return remedy
-  const back = result?.formerSettings && may.includes('set') ? `; or choose ${GO_BACK}` : ''
-  return `${advice}, then choose ${phase === 'Frozen' ? 'Unfreeze' : 'Resume'}${back}`
+  const onward = phase === 'Frozen' ? mayUnfreeze(cluster) && 'choose Unfreeze' : resume
+  return remedy && advice && onward ? either(`${advice}, then ${onward}`, back) : remedy
 }
 
-/** Says why an operation has failed or is frozen, and what to do next. */
+const mayUnfreeze = ({ freezes, may }: ClusterItem): boolean => freezes !== undefined && may.includes('rollout')
+
+/** Says why an operation has stopped or is frozen, and what to do next. */
 export function Trouble({ operation, cluster }: Props) {
+  const { phase, message = '', result } = operation
   const next = nextStep(operation, cluster)
+  // The result's cause leaves out the outages, which stand beside this notice.
+  const cause = (phase === 'Frozen' && describeFreeze(cluster)) || withoutCodes(result?.cause ?? message)
   return (
-    <Notice tone={operation.ended ? 'bad' : 'warn'}>
+    <Notice tone={phase === 'Failed' ? 'bad' : 'warn'}>
       <p>
-        <Sentence text={withoutCodes(operation.message ?? '')} />
+        <Sentence
+          text={result?.headline && !cause.startsWith(result.headline) ? `${result.headline}. ${cause}` : cause}
+        />
       </p>
       {next && (
         <p>
@@ -64,12 +83,13 @@ export function Trouble({ operation, cluster }: Props) {
   )
 }
 
-/** The buttons that continue a failed rollout, or take its change of settings back. */
+/** The buttons that continue a stopped rollout, or take its change of settings back. */
 export function Recovery({ operation, cluster }: Props) {
-  const former = cluster.may.includes('set') ? operation.result?.formerSettings : undefined
+  const former = wayBack(operation, cluster)
+  const GoBack = former?.some(({ image }) => image) ? RotateBackDialog : GoBackDialog
   return (
     <>
-      {former && <Action label={GO_BACK} dialog={<GoBackDialog operation={operation} former={former} />} />}
+      {former && <Action label={GO_BACK} dialog={<GoBack operation={operation} former={former} />} />}
       {mayResume(cluster, operation) && (
         <Action label="Resume" primary dialog={<ResumeDialog operation={operation} />} />
       )}
@@ -112,16 +132,23 @@ const ResumeDialog = ({ operation }: { operation: OperationItem }) => (
     title={`Resume the rollout of ${operation.cluster}?`}
     confirm="Resume"
   >
-    <Notice tone="warn">
-      <Prose
-        text={`The rollout will fail again unless this is repaired: ${withoutCodes(operation.result?.summary ?? operation.message ?? '')}`}
-      />
-    </Notice>
+    {operation.phase === 'Failed' && (
+      <Notice tone="warn">
+        <Prose
+          text={`The rollout will fail again unless this is repaired: ${withoutCodes(operation.result?.summary ?? operation.message ?? '')}`}
+        />
+      </Notice>
+    )}
     <p>A new rollout continues with the same nodes and limits. It skips the nodes that are done.</p>
   </PlannedRollout>
 )
 
-const GoBackDialog = ({ operation: { cluster }, former }: { operation: OperationItem; former: FormerSettings[] }) => (
+interface GoBackProps {
+  readonly operation: OperationItem
+  readonly former: FormerSettings[]
+}
+
+const GoBackDialog = ({ operation: { cluster }, former }: GoBackProps) => (
   <PlannedRollout
     cluster={cluster}
     body={{
@@ -132,8 +159,47 @@ const GoBackDialog = ({ operation: { cluster }, former }: { operation: Operation
     confirm={GO_BACK}
   >
     <p>
-      Kobe stores the settings that the unchanged nodes still have, and rolls the changed nodes back to them. A disk
-      that has grown keeps its size.
+      Kobe stores the settings that the nodes had before, and rolls the changed nodes back to them. A disk that has
+      grown keeps its size.
     </p>
   </PlannedRollout>
 )
+
+/** A rotation has one image, so groups that had another one are left for a rotation of their own. */
+function RotateBackDialog({ operation: { cluster, phase }, former }: GoBackProps) {
+  const image = former.find((one) => one.image)?.image ?? ''
+  const params = { name: cluster }
+  const body = { image, groups: former.filter((one) => one.image === image).map(({ group }) => group) }
+  const onConfirm = async ({ digest = '' }: Plan, { idempotencyKey }: Submission) => {
+    const { name } = await call('rotateCluster', { params, body: { ...body, idempotencyKey, planDigest: digest } })
+    // The freeze is lifted last. Otherwise the failed rotation would go on with its image.
+    const { frozen } = phase === 'Frozen' ? await call('unfreezeCluster', { params, query: { all: 'false' } }) : {}
+    return frozen === undefined
+      ? `${name} has started.`
+      : `${name} waits, because the cluster is still frozen: ${frozen}`
+  }
+  return (
+    <PreviewDialog
+      title={`Return ${cluster} to the image ${image}?`}
+      confirm={GO_BACK}
+      wide
+      read={() => call('planRotation', { params, body })}
+      canConfirm={({ refused }) => refused === undefined}
+      onConfirm={onConfirm}
+    >
+      {(plan) => (
+        <>
+          <p>
+            Kobe stores the former image, and replaces the nodes that have another one.
+            {phase === 'Frozen' && ' This ends the frozen rotation, and lifts its freeze and your own.'}
+          </p>
+          <PlanPreview
+            plan={
+              phase === 'Frozen' ? { ...plan, notes: plan.notes.filter(({ reason }) => reason !== 'Frozen') } : plan
+            }
+          />
+        </>
+      )}
+    </PreviewDialog>
+  )
+}

@@ -1,9 +1,21 @@
-/** The Freeze and Unfreeze buttons of a cluster, with their dialogs. */
+/** Says why a cluster is frozen, and has its Freeze and Unfreeze buttons. */
+
+import { withoutCodes } from '../../api/causes.ts'
 import type { Item } from '../live.ts'
 import { Action, Dialog, Field, type Submission } from '../parts/dialog.tsx'
+import { Sentence } from '../parts/prose.tsx'
 import { call } from '../session.ts'
 
 type ClusterItem = Item<'clusters'>
+
+/** Adds who has asked for a freeze, unless its reason says so already, as the default reason does. */
+function withRequesters(reasons: string, freezes: NonNullable<ClusterItem['freezes']>): string {
+  const others = freezes.flatMap(({ requestedBy: who, reason }) => (who && !reason.endsWith(` by ${who}`) ? who : []))
+  return withoutCodes(reasons) + (others.length === 0 ? '' : ` (by ${others.join(', ')})`)
+}
+
+export const describeFreeze = ({ frozen, freezes = [] }: ClusterItem): string | undefined =>
+  frozen && `Nothing new starts while the cluster is frozen: ${withRequesters(frozen, freezes)}`
 
 export function FreezeAction({ cluster }: { cluster: ClusterItem }) {
   if (!cluster.may.includes('rollout')) return null
@@ -42,7 +54,7 @@ function UnfreezeDialog({ cluster: { name, freezes = [] } }: { cluster: ClusterI
       <p>This lifts your own freeze, and the one that Kobe sets after a failure. A frozen operation then continues.</p>
       {freezes.map((freeze) => (
         <p key={freeze.name} class="muted">
-          {freeze.requestedBy ?? freeze.name}: {freeze.reason}
+          <Sentence text={withRequesters(freeze.reason, [freeze])} />
         </p>
       ))}
       <label class="toggle">

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
 import { call } from '../session.ts'
@@ -15,14 +16,15 @@ const requested = ({ field, idempotencyKey }: Submission) => ({
 const grantedFor = ({ effective_ttl }: { effective_ttl?: string }): string =>
   effective_ttl === undefined ? '' : ` Your policy shortened the lease to ${effective_ttl}.`
 
-const LeaseFields = () => (
+const LeaseFields = ({ ttl }: { ttl?: string | undefined }) => (
   <div class="fields">
     <Field name="alias" label="Name (optional)" placeholder="my-test" />
-    <Field name="ttl" label="Duration (optional)" placeholder="30m" />
+    <Field name="ttl" label="Duration (optional)" placeholder={ttl} />
   </div>
 )
 
 export function LeaseDialog({ pools }: { pools: readonly Item<'pools'>[] }) {
+  const [chosen, setChosen] = useState(pools[0]?.name)
   const onSubmit = async (submission: Submission) => {
     const lease = await call('createLease', {
       body: { pool: submission.field('pool') ?? '', ...requested(submission) },
@@ -34,7 +36,7 @@ export function LeaseDialog({ pools }: { pools: readonly Item<'pools'>[] }) {
     <Dialog title="Lease a cluster" confirm="Lease" onSubmit={onSubmit}>
       <label class="field">
         Pool
-        <select name="pool">
+        <select name="pool" value={chosen} onInput={({ currentTarget }) => setChosen(currentTarget.value)}>
           {pools.map(({ name, policy }) => (
             <option key={name} value={name}>
               {name} ({policy.ttl} by default)
@@ -42,7 +44,7 @@ export function LeaseDialog({ pools }: { pools: readonly Item<'pools'>[] }) {
           ))}
         </select>
       </label>
-      <LeaseFields />
+      <LeaseFields ttl={pools.find(({ name }) => name === chosen)?.policy.ttl} />
     </Dialog>
   )
 }
@@ -63,13 +65,13 @@ export function ForkDialog({ lease }: { lease: Lease }) {
 
 export function ExtendDialog({ lease }: { lease: Lease }) {
   const onSubmit = async ({ field, idempotencyKey }: Submission) => {
-    const body = { extend_ttl: field('ttl') ?? '', idempotencyKey }
+    const body = { extend_ttl: field('extend_ttl') ?? '', idempotencyKey }
     const { expires_at } = await call('extendLease', { params: { id: lease.name }, body })
     return `${nameOf(lease)} now ends at ${new Date(expires_at).toLocaleString()}.`
   }
   return (
     <Dialog title={`Extend ${nameOf(lease)}`} confirm="Extend" onSubmit={onSubmit}>
-      <Field name="ttl" label="Time to add" defaultValue="30m" required />
+      <Field name="extend_ttl" label="Time to add" defaultValue="30m" required />
     </Dialog>
   )
 }
@@ -77,8 +79,11 @@ export function ExtendDialog({ lease }: { lease: Lease }) {
 export function ReleaseDialog({ lease }: { lease: Lease }) {
   const onSubmit = async ({ field }: Submission) => {
     const reason = field('reason')
-    await call('releaseLease', { params: { id: lease.name }, query: reason === undefined ? {} : { reason } })
-    return `You released ${nameOf(lease)}.`
+    const params = { id: lease.name }
+    await call('releaseLease', { params, query: reason === undefined ? {} : { reason } })
+    // Releasing an ended lease is no error, so only its phase shows that it expired first. A deleted lease has none.
+    const after = await call('getLease', { params }).catch(() => undefined)
+    return after?.phase === 'Expired' ? `${nameOf(lease)} had already expired.` : `You released ${nameOf(lease)}.`
   }
   return (
     <Dialog title={`Release ${nameOf(lease)}?`} confirm="Release" danger onSubmit={onSubmit}>

@@ -3,7 +3,7 @@ import { plural } from '../../base/plural.ts'
 import type { Item } from '../live.ts'
 import { Badge, lookOf } from '../parts/badge.tsx'
 import { Icon } from '../parts/icon.tsx'
-import { Card, Empty, Filter, List, Loading, NoMatch } from '../parts/layout.tsx'
+import { Card, Empty, Filter, List, Loading, NoMatch, Remarks } from '../parts/layout.tsx'
 import { filtered, parameter } from '../route.ts'
 
 type Group = Item<'clusters'>['groups'][number]
@@ -46,6 +46,11 @@ export function Nodes({ cluster, nodes, steps, wereRestored }: NodesProps) {
         </Empty>
       )}
       {all.length > 0 && shown.length === 0 && <NoMatch />}
+      <Remarks
+        lines={all.flatMap(({ name, replaces }) =>
+          replaces ? `${name} is an extra machine, which is to replace ${replaces}` : [],
+        )}
+      />
       {cluster.groups.map((group) => (
         <GroupMap
           key={group.name}

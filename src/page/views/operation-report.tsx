@@ -15,7 +15,7 @@ import {
   waitsOf,
 } from '../../client/describe-report.ts'
 import { STAGES } from '../../client/node-steps.ts'
-import { usePolled } from '../live.ts'
+import { useOverview, usePolled } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Legend, TimeAxis } from '../parts/chart.tsx'
 import { Card, Filter, List, Loading, Notice, Remarks, View } from '../parts/layout.tsx'
@@ -23,7 +23,8 @@ import { Sentence } from '../parts/prose.tsx'
 import { filtered } from '../route.ts'
 import { call } from '../session.ts'
 import { momentOf } from '../time.ts'
-import { stateOfOperation } from './operation.tsx'
+import { FreezeAction } from './freeze.tsx'
+import { CancelAction, kindOfOperation, stateOfOperation } from './operation.tsx'
 
 type Turn = OperationReport['nodes'][number]
 
@@ -50,14 +51,19 @@ export function Report({ name }: { name: string }) {
   )
   const trouble = problem && <Notice tone="warn">{problem}</Notice>
   if (report === undefined) return <View title={name}>{trouble || <Loading what="the operation" />}</View>
-  const { type, cluster, message, remedy, cancelReason } = report.operation
+  const { cluster, message, remedy, cancelReason } = report.operation
   const about = (
     <>
       {name} · <a href={`#/clusters/${cluster}`}>{cluster}</a> · began {momentOf(report.from)} · {spanLength(report)}
     </>
   )
   return (
-    <View title={`${type} of ${cluster}`} badges={<Badge state={stateOfOperation(report.operation)} />} about={about}>
+    <View
+      title={`${kindOfOperation(report.operation)} of ${cluster}`}
+      badges={<Badge state={stateOfOperation(report.operation)} />}
+      about={about}
+      tools={!report.operation.ended && <Controls name={name} />}
+    >
       {trouble}
       <Card title={report.request} about={`Requested by ${requesterOf(report)}`}>
         <div>
@@ -81,6 +87,19 @@ export function Report({ name }: { name: string }) {
       <Waits report={report} />
       <Checks report={report} />
     </View>
+  )
+}
+
+function Controls({ name }: { name: string }) {
+  const { clusters, operations } = useOverview({ collections: 'clusters,operations' })
+  const operation = operations?.find((one) => one.name === name)
+  const cluster = clusters?.find((one) => one.name === operation?.cluster)
+  if (operation === undefined || cluster === undefined) return null
+  return (
+    <>
+      <FreezeAction cluster={cluster} />
+      <CancelAction operation={operation} />
+    </>
   )
 }
 

@@ -1,4 +1,4 @@
-/** Shows a running or failed node operation: its progress, the step of each node, and the nodes still to come. */
+/** Shows a running or stopped node operation: its progress, the step of each node, and the nodes still to come. */
 
 import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
@@ -16,6 +16,7 @@ import { Prose } from '../parts/prose.tsx'
 import { call } from '../session.ts'
 import { now } from '../time.ts'
 import { Recovery, Trouble } from './failed-operation.tsx'
+import { Outages } from './outages.tsx'
 
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
@@ -26,13 +27,19 @@ export function stateOfOperation({ phase, refused, ended, cancelRequested }: Omi
   return phase === 'Running' ? 'InProgress' : phase
 }
 
+export const kindOfOperation = ({ type, strategy }: Pick<OperationItem, 'type' | 'strategy'>): string =>
+  type === 'Rollout' && strategy === 'Replace' ? 'Rotation' : type
+
+export const CancelAction = ({ operation }: { operation: OperationItem }) =>
+  operation.may.includes('cancel') ? <Action label="Cancel" dialog={<CancelDialog operation={operation} />} /> : null
+
 export function Operation({ operation, cluster }: { operation: OperationItem; cluster: Item<'clusters'> }) {
-  const { name, type, requestedBy, message, remedy, ended, nodes, may } = operation
+  const { name, requestedBy, message, remedy, ended, nodes } = operation
   const remaining = useRemaining(operation)
   const planned = remaining.plan?.batches.flatMap((batch) => batch.nodes)
   return (
     <Card
-      title={type}
+      title={kindOfOperation(operation)}
       badges={<Badge state={stateOfOperation(operation)} />}
       about={
         <>
@@ -42,12 +49,13 @@ export function Operation({ operation, cluster }: { operation: OperationItem; cl
       }
       tools={
         <>
-          {may.includes('cancel') && <Action label="Cancel" dialog={<CancelDialog operation={operation} />} />}
-          {ended && <Recovery operation={operation} cluster={cluster} />}
+          <CancelAction operation={operation} />
+          <Recovery operation={operation} cluster={cluster} />
         </>
       }
     >
       <Progress operation={operation} />
+      <Outages operation={operation} />
       {ended || remedy ? (
         <Trouble operation={operation} cluster={cluster} />
       ) : (
@@ -57,7 +65,7 @@ export function Operation({ operation, cluster }: { operation: OperationItem; cl
         {(node) => (
           <NodeSteps
             node={node}
-            told={ended ? message : undefined}
+            told={ended || remedy ? message : undefined}
             pods={planned?.find((one) => one.name === node.name)?.pods}
           />
         )}
@@ -68,8 +76,9 @@ export function Operation({ operation, cluster }: { operation: OperationItem; cl
 }
 
 export function Progress({ operation }: { operation: OperationItem }) {
-  const { type, phase, progress, eta, secondsLeft = 0 } = operation
-  if (progress === undefined) return null
+  const { phase, progress } = operation
+  // The total is 0 until the operation has stored its settings and counted the nodes that lack them.
+  if (!progress?.total) return null
   const { total, done, inFlight, failed, skipped } = progress
   const others = Object.entries({ 'in progress': inFlight, failed, skipped }).filter(([, count]) => count > 0)
   return (
@@ -81,22 +90,33 @@ export function Progress({ operation }: { operation: OperationItem }) {
           </strong>
           {others.map(([what, count]) => `, ${count} ${what}`)}
         </span>
-        {secondsLeft > 0 && (
-          <span class="muted">about {plural(Math.ceil(secondsLeft / 60), 'minute')} left after the freeze</span>
-        )}
-        {eta && !isBlocked(operation) && Date.parse(eta) > now.value && (
-          <span class="muted">
-            about <Elapsed at={eta} future /> left
-          </span>
-        )}
+        <TimeLeft operation={operation} />
       </div>
       <progress
         class={phase === 'Failed' ? 'bad' : 'good'}
-        aria-label={`Progress of the ${type}`}
-        max={total || 1}
+        aria-label={`Progress of the ${kindOfOperation(operation)}`}
+        max={total}
         value={done}
       />
     </div>
+  )
+}
+
+function TimeLeft({ operation }: { operation: OperationItem }) {
+  const { eta, deadline, secondsLeft } = operation
+  if (deadline !== undefined && Date.parse(deadline) > now.value)
+    return (
+      <span class="muted">
+        the nodes in progress time out in <Elapsed at={deadline} future />
+      </span>
+    )
+  if (secondsLeft)
+    return <span class="muted">about {plural(Math.ceil(secondsLeft / 60), 'minute')} left after the freeze</span>
+  if (eta === undefined || isBlocked(operation) || Date.parse(eta) <= now.value) return null
+  return (
+    <span class="muted">
+      about <Elapsed at={eta} future /> left
+    </span>
   )
 }
 

@@ -10,7 +10,8 @@ import { isUpgrading, type Member, MemberPicture, stateOf } from '../parts/membe
 import { Prose, Sentence } from '../parts/prose.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
-import { momentOf } from '../time.ts'
+import { minuteOf } from '../time.ts'
+import { entryWithRecovery, RunningOperations } from './clusters.tsx'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
 import { entryWithButtons, namingButtons, PoolCommands, type PoolPlace } from './pool-commands.tsx'
 import { History } from './pool-history.tsx'
@@ -43,7 +44,8 @@ function stateOfPool(pool: PoolItem, members: Members): string {
 }
 
 export function Pools() {
-  const { attention = [], pools, members } = withLeases(useOverview({ collections: 'attention,pools,members,leases' }))
+  const overview = useOverview({ collections: 'attention,pools,members,leases,clusters,operations' })
+  const { attention = [], pools, members } = withLeases(overview)
   const sum = (count: (pool: PoolItem) => number) => pools?.reduce((total, pool) => total + count(pool), 0) ?? 0
   const about = `${plural(
     sum((pool) => pool.ready),
@@ -51,7 +53,8 @@ export function Pools() {
   )}, ${sum((pool) => pool.leased)} leased`
   return (
     <View title="Pools" about={pools && about} tools={<Filter of="pools" />}>
-      <AttentionList entries={attention.map((entry) => entryWithButtons(entry, pools))} />
+      <AttentionList entries={attention.map((entry) => entryWithRecovery(entryWithButtons(entry, pools), overview))} />
+      <RunningOperations {...overview} />
       {pools && members ? <PoolCards pools={pools} members={members} listed={attention} /> : <Loading what="pools" />}
     </View>
   )
@@ -79,10 +82,29 @@ function PoolCards({ pools, members, listed }: { pools: readonly PoolItem[]; mem
   )
 }
 
+function sizeOf({ schedule, policy, limit }: PoolItem): string {
+  if (schedule === undefined) return `${Math.min(policy.warmTarget, limit)} warm`
+  const rises = (schedule.nextSize ?? 0) > schedule.size
+  return describeSize(schedule, minuteOf) + (rises ? ', early enough to be Ready in time' : '')
+}
+
+const Schedule = ({ windows, inForce }: { windows: readonly string[]; inForce: number | undefined }) => (
+  <div>
+    <h2 class="label">Schedule of warm clusters</h2>
+    <ul class="effects">
+      {windows.map((line, index) => (
+        <li key={line} class={index === inForce ? undefined : 'muted'}>
+          {line} {index === inForce && <Badge state="InForce" />}
+        </li>
+      ))}
+    </ul>
+  </div>
+)
+
 function headingOf(pool: PoolItem, members: Members, view: PoolPlace) {
   const { policy, queueDepth, outdated, may } = pool
   const facts = [
-    pool.schedule ? `Keeps ${describeSize(pool.schedule, momentOf)}` : `Keeps ${policy.warmTarget} warm`,
+    `Keeps ${sizeOf(pool)}`,
     `at most ${pool.limit}`,
     `${pool.backend} ${pool.version}`,
     PODS[pool.pods],
@@ -161,7 +183,7 @@ export function Pool({ name }: { name: string }) {
             line && line !== (stalledCause(pool) ?? pool.notice)?.message ? namingButtons(line, pool, 'pool') : [],
           )}
         />
-        {pool.schedule && <p class="muted">Schedule: {pool.schedule.windows.join('; ')}</p>}
+        {pool.schedule && <Schedule windows={pool.schedule.windows} inForce={pool.windowInForce} />}
         {pool.addons.length > 0 && <p class="muted">Addons: {pool.addons.join(', ')}</p>}
       </div>
       <History pool={pool} />

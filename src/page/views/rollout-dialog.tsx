@@ -57,7 +57,7 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
       onSubmit={onSubmit}
     >
       <Fields cluster={{ ...cluster, groups }} />
-      {plan && <PlanPreview key={plan.digest} plan={plan} />}
+      {plan && <PlanPreview key={plan.digest} plan={plan} scrolls />}
     </Dialog>
   )
 }
@@ -114,7 +114,7 @@ function Fields({ cluster: { groups, may } }: { cluster: Cluster }) {
       {change === 'settings' && (
         <>
           <Field name="offering" label="Offering" placeholder={settings?.offering} />
-          <Field name="disk" label="Root disk in GB" placeholder={settings?.rootDiskSizeGB?.toString()} />
+          <Field name="rootDiskSizeGB" label="Root disk in GB" placeholder={settings?.rootDiskSizeGB?.toString()} />
           <Field name="affinity" label="Affinity groups" placeholder={settings?.affinityGroups?.join(', ')} />
         </>
       )}
@@ -149,7 +149,7 @@ function requestOf(cluster: string, { field, idempotencyKey }: Submission) {
 
 /** Returns the machine settings that the user has entered. Empty fields are left out, so those settings stay unchanged. */
 function settingsOf(field: Submission['field']) {
-  const disk = field('disk')
+  const disk = field('rootDiskSizeGB')
   if (disk !== undefined && !/^[1-9]\d*$/.test(disk)) throw new Error('The root disk must be a whole number of GB.')
   const settings = omitUndefined<NonNullable<PlanBody['settings']>[string]>({
     offering: field('offering'),

@@ -90,7 +90,7 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     for (const key of ['Enter', 'Tab']) await tab.page.keyboard.press(key)
     await tab.page.keyboard.type('Mine')
     await tab.page.keyboard.press('Enter')
-    await tab.see("alias 'Mine' is not a DNS label")
+    await tab.see(`"Name" 'Mine' is not a DNS label`)
     expect(await tab.audit()).toEqual([])
     await tab.answer({ Name: 'mine' }, 'Lease')
     await tab.see(/(1h 5\dm|2h) left/)

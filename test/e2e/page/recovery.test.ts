@@ -2,11 +2,16 @@
 
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
+import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { CONFIG_MAPS, SERVICES } from '../../../src/api/builtin/core.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { hasReadyCondition } from '../../../src/api/node-facts.ts'
+import { CLUSTER_LEASES, MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { restOfRollout } from '../../../src/client/resume-rollout.ts'
+import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { launchBrowser, openTab, type Tab } from '../../support/harness/browser.ts'
-import { MACHINES, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
+import { DEMO, MACHINES, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
 import { type PageStage, startPageStage } from '../../support/harness/page-stage.ts'
 import { needs } from '../../support/needs.ts'
 import { ROOT, until } from '../../support/run.ts'
@@ -14,6 +19,8 @@ import { ROOT, until } from '../../support/run.ts'
 const PATIENT = { timeout: PATIENCE_MS }
 const TYPO = { name: 'typo', manifest: '{apiVersion: v1, kind: Typo, metadata: {name: a}}' }
 const params = { name: 'ci' }
+const SOLO = { name: 'solo', namespace: 'default' }
+const SOLO_LABELS = { app: 'solo' }
 
 /** Finds the names of nodes and members that the browser has spread over several lines. */
 const BROKEN_NAMES = `(() => {
@@ -64,17 +71,20 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
       const status = await stage.api.call('getPoolStatus', { params })
       return status.revision === revision && status.state === 'Complete'
     })
-  const refuseStart = (names: string | null) =>
-    stage.client.patch(CONFIG_MAPS, MACHINES, {
-      type: 'merge',
-      body: { metadata: { annotations: { [CLOUD_ANNOTATIONS.refuseStart]: names } } },
-    })
+  const merge = (body: object) => ({ type: 'merge', body }) as const
+  const script = (annotations: object) =>
+    stage.client.patch(CONFIG_MAPS, MACHINES, merge({ metadata: { annotations } }))
+  const refuseStart = (names: string | null) => script({ [CLOUD_ANNOTATIONS.refuseStart]: names })
+  const timesShown = async (text: string) =>
+    (await tab.page.locator('.notice').allTextContents()).join().split(text).length - 1
+  const hasSucceeded = () =>
+    until('the last operation has succeeded', async () => (await operations())[0]?.phase === 'Succeeded', PATIENCE_MS)
 
   /** Checks the view on a phone and on a desktop, and leaves a picture of each in .cache/pictures. */
   async function look(name: string): Promise<void> {
     expect(await tab.audit()).toEqual([])
     expect(await tab.page.locator('main').textContent()).not.toContain('`')
-    for (const width of [390, 1280]) {
+    for (const width of [360, 1280]) {
       await tab.page.setViewportSize({ width, height: 844 })
       const path = join(ROOT, '.cache', 'pictures', `${name}-${width}.png`)
       await tab.page.screenshot({ path, fullPage: (await dialog().count()) === 0 })
@@ -137,6 +147,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
       for (const notice of document.querySelectorAll('.batches .notice.bad')) alarms.add(notice.textContent)
     }).observe(document.body, { subtree: true, childList: true })`)
     await tab.see(/^Succeeded$/)
+    await tab.see('No workload went down')
     expect(await tab.page.evaluate('[...alarms]')).toEqual([])
     expect((await nodesIn((await operations())[0]!, 'Done')).sort()).toEqual(rest)
     await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
@@ -144,8 +155,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
   })
 
   test('takes back a machine size for which the cloud has no room', async () => {
-    const annotations = { [CLOUD_ANNOTATIONS.noRoom]: 'large' }
-    await stage.client.patch(CONFIG_MAPS, MACHINES, { type: 'merge', body: { metadata: { annotations } } })
+    await script({ [CLOUD_ANNOTATIONS.noRoom]: 'large' })
     await tab.press('Roll nodes')
     await tab.answer({ Offering: 'large' }, 'Show the plan')
     await tab.answer({}, 'Start the rollout')
@@ -186,8 +196,135 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await inDialog(/worker-\d, worker-\d cannot go back to a root disk of 20 GB/i)
     await tab.answer({}, 'Go back')
     await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Roll nodes'])
-    await until('the way back has succeeded', async () => (await operations())[0]?.phase === 'Succeeded')
+    await hasSucceeded()
     expect((await operations())[0]?.message).toMatch(/every node was up to date/i)
+  })
+
+  test('shows the plan of an outage on a phone, and then the outage in every view', async () => {
+    const template = {
+      metadata: { labels: SOLO_LABELS, annotations: { [POD_ANNOTATIONS.readyDelay]: '1h' } },
+      spec: { nodeSelector: { 'kubernetes.io/hostname': 'worker-1' }, containers: [{ name: 'main', image: 'solo' }] },
+    }
+    await stage.client.create(DEPLOYMENTS, {
+      metadata: SOLO,
+      spec: { replicas: 1, selector: { matchLabels: SOLO_LABELS }, template },
+    })
+    await stage.client.create(SERVICES, { metadata: SOLO, spec: { selector: SOLO_LABELS, ports: [{ port: 80 }] } })
+    const letSoloStart = () =>
+      until('solo is Ready', async () => {
+        const [pod] = (await stage.client.list(PODS)).items.filter(
+          ({ metadata }) => metadata.labels?.['app'] === 'solo',
+        )
+        const annotations = { [POD_ANNOTATIONS.readyDelay]: null }
+        if (pod) await stage.client.patch(PODS, pod.metadata, merge({ metadata: { annotations } }))
+        return pod !== undefined && hasReadyCondition(pod)
+      })
+    await letSoloStart()
+    await stage.machinesTake('50ms')
+    await tab.go('clusters/demo')
+    await tab.page.setViewportSize({ width: 360, height: 640 })
+    await tab.press('Roll nodes')
+    await tab.answer({ Offering: 'medium', 'Workers down at once': 'many' }, 'Show the plan')
+    await inDialog(/"Workers down at once"/)
+    await tab.answer({ 'Workers down at once': '1' }, 'Show the plan')
+    const warning = (await dialog().locator('.plan .notice.warn').first().boundingBox())!
+    await tab.page.screenshot({ path: join(ROOT, '.cache', 'pictures', 'plan-on-a-phone.png') })
+    expect(warning.y + warning.height).toBeLessThan((await dialog().locator('.tools').boundingBox())!.y)
+    await tab.answer({}, 'Start the rollout')
+
+    const seeEverywhere = async (text: string, picture: string) => {
+      for (const view of ['pools', 'clusters', 'clusters/demo']) {
+        await Promise.all([tab, viewerTab].map((one) => one.go(view)))
+        await Promise.all([tab, viewerTab].map((one) => one.see(text)))
+        await look(`${picture}-${view.replace('/', '-')}`)
+        expect(await timesShown(text)).toBe(1)
+      }
+    }
+    await seeEverywhere('Down: Deployment default/solo, for', 'down')
+    await tab.see(/^Workload down$/)
+    await tab.page.getByRole('link', { name: 'Timeline' }).click()
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Cancel'])
+    await tab.press('Freeze')
+    await tab.answer({}, 'Freeze')
+    await letSoloStart()
+    await seeEverywhere('Was down: Deployment default/solo, for', 'was-down')
+    await stage.client.delete(DEPLOYMENTS, SOLO)
+  })
+
+  test('says once why the cluster is frozen, and how long the rest will take', async () => {
+    await tab.see(/^about \d+ minutes? left after the freeze$/)
+    await tab.see('Nothing new starts while the cluster is frozen: requested by local-admin.')
+    expect(await timesShown('frozen: ')).toBe(1)
+    await tab.go('pools')
+    await tab.see('press Unfreeze')
+    expect([await timesShown('local-admin'), await buttonsOf(tab)]).toEqual([1, ['Unfreeze']])
+  })
+
+  test('offers both ways out of a cancelled change of size', async () => {
+    await tab.go('clusters/demo')
+    await tab.press('Cancel')
+    await tab.answer({}, 'Cancel the operation')
+    await tab.see('Next: choose Resume; or choose Go back')
+    expect(await tab.page.evaluate('document.activeElement.tagName')).toBe('MAIN')
+    await tab.press('Unfreeze')
+    await tab.answer({}, 'Unfreeze')
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Roll nodes', 'Go back', 'Resume'])
+    await look('cancelled')
+  })
+
+  test('goes back although the last node has failed, and no unchanged one is left', async () => {
+    await tab.press('Resume')
+    const last = `${await dialog().locator('.planned strong').last().textContent()}`
+    await script({ [CLOUD_ANNOTATIONS.neverReturns]: last })
+    await tab.answer({}, 'Resume')
+    await tab.page
+      .locator('.steps > li', { hasText: last })
+      .getByText(/^Verifying for/)
+      .waitFor()
+    await tab.press('Cancel')
+    await tab.answer({}, 'Cancel the operation')
+    await tab.see(/^the nodes in progress time out in \d+m/)
+    await look('cancelling')
+    const { spec } = await stage.client.get(MANAGED_CLUSTERS, DEMO)
+    await stage.client.patch(MANAGED_CLUSTERS, DEMO, merge({ spec: { nodeTimeout: '1s' } }))
+    await tab.see('or choose Go back')
+    await stage.client.patch(MANAGED_CLUSTERS, DEMO, merge({ spec: { nodeTimeout: spec.nodeTimeout } }))
+    await script({ [CLOUD_ANNOTATIONS.neverReturns]: 'medium' })
+    await look('last-node-failed')
+    await tab.go('pools')
+    await tab.see('or choose Go back')
+    await look('last-node-failed-pools')
+    await tab.press('Go back')
+    await inDialog(/^5 nodes in/)
+    await tab.answer({}, 'Go back')
+    await tab.see('Node operations')
+    await hasSucceeded()
+    await tab.go('clusters/demo')
+    await tab.see('small · 20 GB')
+    expect((await stage.client.get(MANAGED_CLUSTERS, DEMO)).status?.formerSettings).toBeUndefined()
+  })
+
+  test('names the extra machine of a rotation, and takes back an image that cannot start', async () => {
+    const imageOfWorkers = async () =>
+      (await stage.client.get(MANAGED_CLUSTERS, DEMO)).spec.nodeGroups.find(({ name }) => name === 'workers')?.settings
+        .image
+    await script({ [CLOUD_ANNOTATIONS.noRoom]: 'v9', [CLOUD_ANNOTATIONS.createTime]: '1h' })
+    await stage.api.call('rotateCluster', { params: { name: 'demo' }, body: { image: 'v9', groups: ['workers'] } })
+    await tab.page.getByRole('heading', { name: 'Rotation', exact: true }).waitFor()
+    await tab.see(/is an extra machine, which is to replace worker-\d/)
+    await look('extra-machine')
+    await script({ [CLOUD_ANNOTATIONS.createTime]: '50ms' })
+    await tab.see('then choose Unfreeze; or choose Go back')
+    await viewerTab.see('kobe node rotate demo --group workers --image v1')
+    await look('frozen-rotation')
+    await tab.press('Go back')
+    await inDialog('Return demo to the image v1?')
+    await look('rotate-back')
+    await tab.answer({}, 'Go back')
+    await hasSucceeded()
+    await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Roll nodes'])
+    expect(await imageOfWorkers()).toBe('v1')
   })
 
   test('shows the Kubernetes version before and after an upgrade, and the revision of each member', async () => {
@@ -264,5 +401,41 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await viewerTab.answer({}, 'Resume')
     await viewerTab.see('Pool ci is resumed.')
     await completes(5)
+  })
+
+  test('lists a schedule with the window in force, and keeps words whole on the smallest phone', async () => {
+    const schedule = [
+      { start: '00:00', end: '00:00', size: 8, timeZone: 'Europe/Berlin' },
+      { start: '08:00', end: '18:00', size: 1 },
+    ]
+    await stage.patchPool('ci', { schedule, maxClusters: 3 })
+    await tab.see('Keeps 3 warm · at most 3')
+    await expect
+      .poll(() => tab.page.locator('.effects > li:has(.badge)').allTextContents(), PATIENT)
+      .toEqual([expect.stringMatching(/^8 .* Europe\/Berlin \(limited to 3 by spec.maxClusters\) In force$/)])
+    await look('schedule')
+    await tab.page.setViewportSize({ width: 320, height: 640 })
+    const links = await tab.page.getByRole('navigation').getByRole('link').all()
+    const boxes = await Promise.all(links.map(async (link) => (await link.boundingBox())!))
+    expect(boxes.filter(({ x, width, height }) => x + width > 320 || height > 50)).toEqual([])
+  })
+
+  test("shows a lease's default duration, names fields by their labels, and tells an expiry from a release", async () => {
+    await tab.go('leases')
+    await tab.press('Lease')
+    expect(await dialog().getByLabel('Duration').getAttribute('placeholder')).toBe((await pool()).policy.ttl)
+    await tab.answer({}, 'Close')
+    await tab.press('Extend')
+    await tab.answer({ 'Time to add': 'soon' }, 'Extend')
+    await inDialog(/"Time to add"/)
+    await tab.answer({}, 'Close')
+    await tab.press('Release')
+    const [{ id } = { id: '' }] = await stage.api.call('listLeases', { query: { alias: 'held' } })
+    const expired = merge({ status: { expiresAt: '2020-01-01T00:00:00Z' } })
+    await stage.client.patch(CLUSTER_LEASES, { ...DEMO, name: id }, expired, { subresource: 'status' })
+    await tab.see('No active leases')
+    await tab.answer({}, 'Release')
+    await tab.see('held had already expired.')
+    await expect.poll(() => tab.page.evaluate('document.activeElement.tagName'), PATIENT).toBe('MAIN')
   })
 })

@@ -1,0 +1,69 @@
+/** Says which workloads an operation has taken down, now or earlier, or that it has taken none down. */
+import { shortDuration } from '../../base/short-duration.ts'
+import { outageText } from '../../client/describe-outages.ts'
+import type { Item } from '../live.ts'
+import { Elapsed, List, Notice } from '../parts/layout.tsx'
+import { Prose, Sentence } from '../parts/prose.tsx'
+
+type OperationItem = Item<'operations'>
+type Gap = NonNullable<NonNullable<OperationItem['gaps']>['items']>[number]
+
+const LOSSES: Readonly<Record<Gap['loses'], string>> = {
+  EveryPod: '',
+  Majority: ' (no majority)',
+  LoadBalancer: ' (no pod in its load balancer)',
+}
+
+/** Returns true while the operation runs and a workload is down. An ended operation does not know what is down now. */
+export const hasOutage = ({ gaps, ended }: OperationItem): boolean =>
+  !ended && gaps?.items?.some(({ ongoing }) => ongoing) === true
+
+const byName = (gaps: readonly Gap[]) =>
+  [...Map.groupBy(gaps, ({ name, loses }) => name + LOSSES[loses])].map(([name, own]) => ({
+    name,
+    since: own[0]?.since ?? '',
+    seconds: own.reduce((sum, { seconds = 0 }) => sum + seconds, 0),
+  }))
+
+export function Outages({ operation }: { operation: OperationItem }) {
+  const { items = [], omitted } = operation.gaps ?? {}
+  // A Service that went down with its workload would only repeat that outage.
+  const gaps = items.filter(({ workload, since }) => !items.some((one) => one.name === workload && one.since === since))
+  const { down = [], over = [] } = Object.groupBy(gaps, ({ ongoing }) => (ongoing ? 'down' : 'over'))
+  // The notice of a failure begins with what is still down.
+  const isInHeadline = operation.phase === 'Failed' && operation.result?.headline !== undefined
+  const allClear = gaps.length === 0 && operation.progress !== undefined ? outageText(operation) : undefined
+  return (
+    <>
+      {down.length > 0 && !isInHeadline && (
+        <Notice tone="bad">
+          <List class="remarks" items={byName(down)} first={5}>
+            {({ name, since }) =>
+              operation.ended ? (
+                <Prose text={`Still down when the operation ended: ${name}`} />
+              ) : (
+                <strong>
+                  <Prose text={`Down: ${name}, for `} />
+                  <Elapsed at={since} />
+                </strong>
+              )
+            }
+          </List>
+        </Notice>
+      )}
+      {over.length > 0 && (
+        <Notice tone="warn">
+          <List class="remarks" items={byName(over).sort((a, b) => b.seconds - a.seconds)} first={5}>
+            {({ name, seconds }) => <Prose text={`Was down: ${name}, for ${shortDuration(seconds * 1000)}`} />}
+          </List>
+          {omitted && <p>Shorter outages are not listed.</p>}
+        </Notice>
+      )}
+      {allClear && (
+        <p class="muted">
+          <Sentence text={allClear} />
+        </p>
+      )}
+    </>
+  )
+}
