@@ -11,7 +11,7 @@ import { blamedNodes } from '../nodes/state/suspect.ts'
 import { sameStatus } from '../status-equality.ts'
 import { describeOutcome } from './command-stage.ts'
 import { failedTurns, failuresOf } from './failures.ts'
-import { isNamesake } from './node-changes.ts'
+import { isNamesake, isSuspectOfRun } from './node-changes.ts'
 import { type CommandRecord, isFinished, type RunRecord, wayOfRun } from './record.ts'
 
 const OUTCOMES = ['Succeeded', 'Failed', 'Suspect'] as const
@@ -152,7 +152,9 @@ export function planLastTurns(record: RunRecord, nodes: readonly Node[], turns: 
   const endings = endingsOf(record, turns.isOver)
   return nodes.flatMap((node): [Node, LastTurn][] => {
     const ending = isNamesake(record, node) ? undefined : endings.get(node.metadata.name)
-    const turn = ending && planTurn(record, node, ending, turns)
+    // A resume that skips a suspect node, or still tests it, must not turn that verdict back into a success.
+    const isInDoubt = ending?.outcome === 'Succeeded' && isSuspectOfRun(node)
+    const turn = ending && !isInDoubt && planTurn(record, node, ending, turns)
     return turn ? [[node, turn]] : []
   })
 }

@@ -1,9 +1,13 @@
 /** `kobe node maintain` with `--skip`, `--max-failed` and `--scheduled`, on the virtual clock. */
+
 import { expect, test } from 'vitest'
+import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { nodesNeedingALook } from '../../../src/core/maintain/failures.ts'
 import { lastTurnOf } from '../../../src/core/maintain/last-turn.ts'
 import { type CommandOutcome, RUN_OBJECT, type RunOptions } from '../../../src/core/maintain/record.ts'
+import type { RunRequest } from '../../../src/core/maintain/requests.ts'
+import { updateLease } from '../../../src/operator/maintain/run-lock.ts'
 import { readRun } from '../../../src/operator/maintain/run-store.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import { type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
@@ -148,6 +152,36 @@ test('the record does not grow with the finished nodes, and a killed run repeats
     const resumed = await run()
     expect([...killed.ran, ...resumed.ran].toSorted().join()).toBe(workers(8).join())
     expect(resumed.phase).toBe('Succeeded')
+  }))
+
+test('a suspect node remembers that, and has a Warning, also after a resume that skips it', () =>
+  inCluster(FIVE, async ({ run, cell }) => {
+    const outcomes = new Set<string | undefined>()
+    cell.api.listeners.push(({ type, object, old }) => {
+      const isPlaced =
+        object.kind === 'Pod' && type !== 'EVICTED' && !old?.spec.nodeName && object.spec.nodeName === worker(1)
+      if (isPlaced) queueMicrotask(() => cell.script(object, { 'crash-after': '2s' }))
+    })
+    expect((await run({ options: { maxFailed: 5 } })).ran).toEqual([worker(1)])
+    const warnings = cell.api
+      .all(EVENTS)
+      .filter(({ type, involvedObject }) => type === 'Warning' && involvedObject.name === worker(1))
+    expect(warnings.map(({ reason }) => reason)).toContain('NodeSuspect')
+    cell.api.listeners.push(() => outcomes.add(lastTurnOf(cell.node(worker(1)))?.outcome))
+    await run({ options: { skip: [worker(1)] } })
+    expect([...outcomes]).toEqual(['Suspect'])
+  }))
+
+test('a freeze counts against no timeout', () =>
+  inCluster(FIVE, async ({ run, cell }) => {
+    const freeze = (freezes: RunRequest[]) =>
+      updateLease(cell.api.client(), (holder) => ({ holder, requests: { freezes } }))
+    const phases = new Set<string>()
+    const writes = [freeze([{ id: 'one', requestedBy: 'bob', since: '' }])]
+    cell.clock.setTimer(10 * MINUTE_MS, () => writes.push(freeze([])))
+    const { phase, ran } = await run({ diesWhen: (status) => !phases.add(status.phase) })
+    await Promise.all(writes)
+    expect([phase, ran.length, phases.has('Frozen')]).toEqual(['Succeeded', 5, true])
   }))
 
 const BLOCKED = deployment('vault', 1, { homes: [4], budget: { name: 'vault', spec: { maxUnavailable: 0 } } })
