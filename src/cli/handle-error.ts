@@ -7,7 +7,7 @@ import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'
 import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './terminal/output.ts'
-import { renderNote } from './terminal/output.ts'
+import { columnsOf, renderNote } from './terminal/output.ts'
 import { jsonLine } from './terminal/printable.ts'
 import { EXIT, UserError, userErrorOf } from './user-error.ts'
 
@@ -68,13 +68,31 @@ const FILE_SYSTEM_FIXES: Readonly<Record<string, string>> = {
   EACCES: 'check the permissions, or choose another path',
 }
 
+/** Matches one word of a command line, with its quoted parts. */
+const SHELL_WORD = /(?:'[^']*'|\\.|[^\s'\\])+/g
+
+/** Breaks a command line between words and with backslashes, so that it fits a terminal and can still be pasted. */
+function commandLines(command: string, width: number): string[] {
+  const [first, ...words] = command.match(SHELL_WORD) ?? []
+  if (first === undefined) return []
+  const lines = [`    ${first}`]
+  for (const word of words) {
+    const last = lines.pop()
+    const fits = `${last} ${word} \\`.length <= width
+    lines.push(...(fits ? [`${last} ${word}`] : [`${last} \\`, `      ${word}`]))
+  }
+  return lines
+}
+
 function report(error: UserError, format: OutputFormat, stderr: Sink): number {
   if (format === 'json') {
     const { message, why, fix, run, exitCode } = error
     stderr.write(jsonLine({ error: message, why, fix, run, exitCode }))
     return exitCode
   }
-  stderr.write(renderNote([...errorLines(error), ...(error.run ? [`    ${error.run}`] : [])], stderr, format))
+  stderr.write(
+    renderNote([...errorLines(error), ...commandLines(error.run ?? '', columnsOf(stderr, format))], stderr, format),
+  )
   return error.exitCode
 }
 

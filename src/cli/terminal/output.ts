@@ -77,7 +77,7 @@ interface OutputStyle {
 }
 
 /** Returns the width at which output is wrapped. It is unlimited for a pipe or file, and with `-o wide`. */
-const columnsOf = ({ isTTY, columns }: Sink, format: OutputFormat | undefined): number =>
+export const columnsOf = ({ isTTY, columns }: Sink, format: OutputFormat | undefined): number =>
   isTTY && columns && format !== 'wide' ? Math.max(MIN_COLUMNS, columns) : Number.POSITIVE_INFINITY
 
 /**
