@@ -47,6 +47,8 @@ function choosePods(facts: RunFacts): TrimmedPod[] {
   const mayMove = (pod: TrimmedPod): boolean =>
     later.has(nodeNameOf(pod)) &&
     needsNewPlace(pod) &&
+    // A placeholder keeps this pod's room until its own node is drained, so the pod would find none.
+    !facts.observed.placeholders?.has(pod.metadata.uid) &&
     !isPrimary(facts, pod) &&
     budgetsCovering(facts, pod).every((budget) => budgetState(budget) === 'open')
   const pods = allWorkloads(facts).flatMap((one) => (canGoEarly(facts, one) && one.pods.find(mayMove)) || [])
