@@ -30,6 +30,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/after-a-stop',
   'nodes/bad-change',
   'nodes/cloudstack-api',
+  'nodes/findings',
   'nodes/health-status',
   'nodes/insight',
   'nodes/kept-scenarios',

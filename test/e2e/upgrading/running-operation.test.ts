@@ -79,7 +79,7 @@ test.runIf(needs('kubectl', 'git-history')).each([
   },
 )
 
-test.runIf(needs('git-history')).each(['86295422', 'de236b8d', 'a5922175'])(
+test.runIf(needs('git-history')).each(['ef1aad8a', '86295422', 'de236b8d', 'a5922175'])(
   'a run of `kobe node maintain` that %s began can be resumed',
   async (commit) => {
     await using cleanup = new AsyncDisposableStack()
@@ -87,7 +87,7 @@ test.runIf(needs('git-history')).each(['86295422', 'de236b8d', 'a5922175'])(
     const world = cleanup.use(await startMaintainWorld(join(ROOT, 'bin', 'kobe.js')))
     world.script('worker-2', 'exit 1')
     await expectEnd(
-      world.shell(`${NODE} ${release.root}/bin/kobe.js node maintain --yes --settle-time 0s --soak 0s -- ./patch.sh`),
+      world.shell(`${NODE} ${release.root}/bin/kobe.js node maintain --yes --settle-time 0s -- ./patch.sh`),
       9,
     )
     world.script('worker-2', '')
