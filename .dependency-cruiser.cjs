@@ -41,7 +41,7 @@ const CONTAINER_ENGINE = 'backends/embedded/container-engine'
 const SERVING_COMMANDS = [
   'local-kobe/',
   'host/',
-  'commands/(up|down|backup|demo|operator|doctor|with-lease/local|node/(check|drill|maintain))/(?!command\\.ts$)',
+  'commands/(up|down|backup|demo|operator|doctor|with-lease/local|node/(check|drill|maintain|run))/(?!command\\.ts$)',
 ].join('|')
 const SCHEMA_PACKAGES = 'node_modules/(@sinclair/typebox|ajv)/'
 

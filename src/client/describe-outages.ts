@@ -1,7 +1,6 @@
 /** Says whether a node operation has taken workloads down, for the CLI and the web page. */
 
 import { SERVICE_CHECK_FAILED } from '../api/causes.ts'
-import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../base/some-of.ts'
 import type { Answer } from './operations.ts'
 
@@ -22,7 +21,7 @@ export function outageText({
   if (result?.headline?.startsWith('Down: ')) return undefined
   // A service can suffer while all of its pods are Ready, so it would mislead to say that nothing went down.
   const hasSuffered = [result?.headline, message].some((text) => text?.includes(SERVICE_CHECK_FAILED))
-  if (hasSuffered || reason === NodeReason.HealthCheckFailing) return undefined
+  if (hasSuffered || reason === 'HealthCheckFailing') return undefined
   if (gaps === undefined || [gaps.unwatched, gaps.stopped].some(Boolean)) return undefined
   return gaps.items?.length ? 'Every workload that went down is back' : 'No workload went down'
 }

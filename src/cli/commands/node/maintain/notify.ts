@@ -106,7 +106,7 @@ const PHASES: Readonly<Record<number, 'Succeeded' | 'Cancelled'>> = {
 }
 
 /** Returns how the run has ended as a whole. Its operation may have been cut short, or have succeeded with nodes left out. */
-export const phaseOfRun = (error: UserError | undefined): 'Succeeded' | 'Cancelled' | 'Failed' =>
+const phaseOfRun = (error: UserError | undefined): 'Succeeded' | 'Cancelled' | 'Failed' =>
   PHASES[error?.exitCode ?? EXIT.ok] ?? 'Failed'
 
 function refusedOperation({ verb }: MaintainRequest): NodeOperation {
