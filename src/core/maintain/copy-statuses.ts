@@ -24,5 +24,6 @@ export function withStatuses(record: RunRecord, { cluster, operation }: Statuses
   // While an operation runs, its lock has these records, so they are copied only when it has ended.
   const kept = lock === undefined ? runMemoryOf(record.cluster?.operation ?? record.lastBatch ?? {}) : {}
   const lastBatch = group === undefined ? undefined : { group, ...kept }
-  return omitUndefined<RunRecord>({ ...withVerdicts(record, lock), cluster, operation, lastBatch })
+  const wasProven = record.wasProven || lock?.proven || undefined
+  return omitUndefined<RunRecord>({ ...withVerdicts(record, lock), cluster, operation, lastBatch, wasProven })
 }

@@ -202,6 +202,8 @@ export interface RunRecord {
    * its resume ends no machine while one of them is down again.
    */
   readonly lastBatch?: { readonly group: string } & RunMemory
+  /** Set once a moved pod has passed its soak on a node that this run has changed. */
+  readonly wasProven?: true
 }
 
 export const verbOf = ({ options }: RunRecord): 'maintain' | 'retire' => (options.retirement ? 'retire' : 'maintain')

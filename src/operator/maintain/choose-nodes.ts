@@ -2,6 +2,7 @@
 
 import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { idleFacts } from '../../controllers/cluster/members.ts'
 import { nodeSaysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
 import { failuresOf, withFailures } from '../../core/maintain/failures.ts'
 import { isRecent } from '../../core/maintain/last-turn.ts'
@@ -9,6 +10,7 @@ import { retakenNodes, startedAnew, stuckNodes } from '../../core/maintain/next-
 import { isSuspectOfRun, nodesByName } from '../../core/maintain/node-changes.ts'
 import { type Failure, isFinished, isSkipped, type RunRecord } from '../../core/maintain/record.ts'
 import { interruptedTest } from '../../core/maintain/resume.ts'
+import { hasOpenFailures, isClosedByRun } from '../../core/maintain/unsettled-change.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
 import type { OperationRunner } from './operation-runner.ts'
 
@@ -57,7 +59,10 @@ export async function chooseNodes(choosing: Choosing): Promise<Choice> {
   return await chooseAgain(choosing, startedAnew(before, renew()), stuck)
 }
 
-/** Chooses as a new run would. The unfinished run goes on with that choice, unless a node that it has finished is taken again. */
+/**
+ * Chooses as a new run would. The unfinished run goes on with that choice, unless a node that it has finished is taken
+ * again and its own change is no longer in doubt.
+ */
 async function chooseAgain(choosing: Choosing, anew: RunRecord, stuck: ReadonlySet<string>): Promise<Choice> {
   const { runner, store, nodes, ask, signal } = choosing
   const before = store.record
@@ -68,11 +73,17 @@ async function chooseAgain(choosing: Choosing, anew: RunRecord, stuck: ReadonlyS
   const finished = new Set([...before.commands].flatMap(([name, command]) => (isFinished(command) ? name : [])))
   const isDown = (node: Node): boolean => finished.has(node.metadata.name) && !hasReadyCondition(node)
   // A finished node that has gone down since counts against `--max-failed` only in a run that has not changed it.
-  const isRenewed =
+  const isDue =
     ask === undefined || chosen.some((name) => finished.has(name)) || (!!before.options.maxFailed && nodes.some(isDown))
+  // A new run would take the finished nodes for sound, and move pods onto them without a trial.
+  const isUnsettled =
+    hasOpenFailures(before) ||
+    nodes.some((node) => finished.has(node.metadata.name) && isClosedByRun(before, idleFacts(node))) ||
+    (finished.size > 0 && !before.wasProven && chosen.some((name) => !finished.has(name) && !stuck.has(name)))
+  const isRenewed = isDue && !isUnsettled
   store.record = isRenewed
     ? { ...store.record, retaken: retakenNodes(before, chosen, stuck) }
-    : withFailures({ ...before, nodes: [...finished, ...chosen] }, failuresOf(store.record))
+    : withFailures({ ...before, nodes: [...new Set([...finished, ...chosen])] }, failuresOf(store.record))
   return {
     plan: await runner.plan(signal),
     skipped: isRenewed ? skipped : skipped.filter(({ node }) => !finished.has(node)),

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { nodesNeedingALook } from '../../../src/core/maintain/failures.ts'
 import { lastTurnOf } from '../../../src/core/maintain/last-turn.ts'
@@ -192,6 +193,48 @@ test('without --only-if, a schedule starts anew once only a blocked node is left
       const { ran, message } = await run({ options: { scheduled: true } })
       expect([ran.toSorted(), message]).toEqual([workers(3), expect.stringContaining('DrainFailed: worker-4')])
     }
+  }))
+
+const NIGHTLY = { options: { scheduled: true }, onlyIf: () => 0 }
+const afterFirstNode = ({ counts }: Stored): boolean => counts?.done === 1
+
+test('a schedule that was killed after its first node still blames that node for the GPUs that it has lost', () =>
+  inCluster({ chosen: 3, apps: [], keeps: {} }, async ({ run, cell }) => {
+    const offer = (name: string, count: number): CommandOutcome => {
+      cell.api.patch(
+        NODES,
+        { name },
+        { status: { allocatable: { 'nvidia.com/gpu': `${count}` } } },
+        { subresource: 'status' },
+      )
+      return 0
+    }
+    for (const name of workers(3)) offer(name, 4)
+    const killed = await run({ ...NIGHTLY, diesWhen: afterFirstNode }, (node) => offer(node, 0))
+    const next = await run(NIGHTLY, (node) => offer(node, 0))
+    expect([killed.ran, next.ran, next.message]).toEqual([
+      [worker(1)],
+      [],
+      expect.stringContaining('Suspect: worker-1'),
+    ])
+  }))
+
+test('a schedule proves the patch of an interrupted night before it takes a finished node again', () =>
+  inCluster(FIVE, async ({ run, cell }) => {
+    cell.api.listeners.push(({ type, object, old }) => {
+      const isPlaced =
+        object.kind === 'Pod' && type !== 'EVICTED' && !old?.spec.nodeName && object.spec.nodeName === worker(1)
+      if (isPlaced) queueMicrotask(() => cell.script(object, { 'crash-after': '2s' }))
+    })
+    await run({ ...NIGHTLY, diesWhen: afterFirstNode })
+    const { ran, message } = await run(NIGHTLY)
+    expect([ran, message]).toEqual([[], expect.stringContaining('Suspect: worker-1')])
+  }))
+
+test('a schedule whose patch is proven takes the finished nodes again, after those that have waited', () =>
+  inCluster(FIVE, async ({ run }) => {
+    await run(NIGHTLY, failsOn(worker(4)))
+    expect((await run(NIGHTLY)).ran).toEqual([4, 5, 1, 2, 3].map(worker))
   }))
 
 test('in a week of nights, three bad nodes keep no patch from any other node', { timeout: 600_000 }, () => {

@@ -50,6 +50,16 @@ export const barriersOf = (node: Repellents): Barrier[] =>
 /** Returns the result of `barriersOf` in the stored form `key:effect`. */
 export const barrierIdsOf = (node: Repellents): string[] => barriersOf(node).map(barrierId)
 
+/** Returns the barriers that are not among those from `before`, and that the user has not allowed. */
+export function newBarriersOf(
+  before: readonly string[] | undefined,
+  node: Repellents,
+  overrides: Overrides,
+): Barrier[] {
+  const allowed = allowedTaintKeys(overrides)
+  return barriersOf(node).filter((one) => !before?.includes(barrierId(one)) && !allowed.includes(one.key))
+}
+
 export interface NewNode extends Repellents, Pick<NodeFacts, 'offer'> {
   readonly ready: boolean
   /** Whether somebody else has cordoned the node. */

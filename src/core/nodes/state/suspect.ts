@@ -26,7 +26,10 @@ export const suspectNode = (node: NodeFacts, change: SuspectNode['change']): Sus
 })
 
 /** Returns the write that cordons a node as suspect, and stores on it what the operation knows of its earlier state. */
-export function cordonAsSuspect({ watched, daemons, suspicion }: OperationLock, node: NodeFacts): SuspectNode {
+export function cordonAsSuspect(
+  { watched, daemons, suspicion }: Pick<OperationLock, 'watched' | 'daemons' | 'suspicion'>,
+  node: NodeFacts,
+): SuspectNode {
   const own = watched?.find(({ name }) => name === node.name)
   // A new node is compared with the last one that was replaced.
   const ofDaemons = daemons?.nodes.find(({ name }) => name === node.name) ?? daemons?.nodes.at(-1)

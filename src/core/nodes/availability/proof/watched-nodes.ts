@@ -18,9 +18,9 @@ import type { ClusterNode, HealthFacts, NodeFacts } from '../../model.ts'
 import { activeChecks, nodeChecks, resultOfCheck } from '../../state/checks.ts'
 import { isRetried } from '../../state/command.ts'
 import type { Barrier } from '../../state/in-service.ts'
-import { barrierId, barrierIdsOf, barriersOf } from '../../state/in-service.ts'
+import { barrierId, barrierIdsOf, newBarriersOf } from '../../state/in-service.ts'
 import { describeLoss, type LostResource, lostResources, offerBefore } from '../../state/offer.ts'
-import { allowedTaintKeys, overridesOf } from '../../state/overrides.ts'
+import { overridesOf } from '../../state/overrides.ts'
 import { named, type Problem } from '../../state/problem.ts'
 import { completedRestart } from '../../state/restart.ts'
 import { differs, isServing, momentOf, type RunFacts } from '../../state/run-facts.ts'
@@ -35,12 +35,10 @@ import { testedTargets } from './targets.ts'
 /** The maximum number of healthy nodes from earlier batches that stay watched until a moved pod has proven the change. */
 const MAX_EARLIER_NODES = 50
 
-function newBarriers(facts: RunFacts, { name, taints = [] }: WatchedNode): Barrier[] {
+function newBarriers(facts: RunFacts, { name, taints }: WatchedNode): Barrier[] {
   const node = facts.byName.get(name)?.node
   // A node that is not Ready is ignored here, because the rules for nodes that are down already pause the operation.
-  if (!node?.ready || !facts.requires.readyPods) return []
-  const allowed = allowedTaintKeys(overridesOf(facts.observed))
-  return barriersOf(node).filter((one) => !taints.includes(barrierId(one)) && !allowed.includes(one.key))
+  return node?.ready && facts.requires.readyPods ? newBarriersOf(taints, node, overridesOf(facts.observed)) : []
 }
 
 function missingResources(facts: RunFacts, { name, offer }: WatchedNode): LostResource[] {
