@@ -11,12 +11,15 @@ import { idleFacts } from '../../controllers/cluster/members.ts'
 import { markOwnerOf, RUN_MARKS } from '../../controllers/cluster/node-mark.ts'
 import { trimNode } from '../../controllers/cluster/trim.ts'
 import { changeOf, isRefusal, type NodeChange, patchNode } from '../../controllers/cluster/write-node.ts'
+import { isSuspectOfRun } from '../../core/maintain/node-changes.ts'
 import { planRetiredMark, planRunEnd, type RunEnd } from '../../core/maintain/plan-run-end.ts'
 import type { RunRecord } from '../../core/maintain/record.ts'
 import { isRetired } from '../../core/maintain/retired-nodes.ts'
+import { isClosedByRun, watchedBy } from '../../core/maintain/unsettled-change.ts'
 import { hasRotationTaint } from '../../core/nodes/neighbours/node-labels.ts'
 import { isMaintenanceOwner, MAINTENANCE_OWNER } from '../../core/nodes/state/command.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
+import { cordonAsSuspect } from '../../core/nodes/state/suspect.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { listInPages } from '../../kube/list-in-pages.ts'
@@ -92,6 +95,20 @@ const MARK_RENEWAL_MS = 300_000
 export async function reopenNodes(client: KubeClient, names: readonly string[]): Promise<void> {
   const body = { metadata: { annotations: { [Annotation.restartId]: null } } }
   for (const name of names) await ignoreNotFound(client.patch(NODES, { name }, { type: 'merge', body }))
+}
+
+/** Returns the nodes that the run would have found suspect if it had gone on. */
+export const closedNodes = (record: RunRecord | undefined, nodes: readonly Node[]): Node[] =>
+  nodes.filter((node) => record && !isSuspectOfRun(node) && isClosedByRun(record, idleFacts(node)))
+
+/**
+ * Cordons those nodes as suspect before an abort, which deletes the only record of what they had before their command.
+ * @throws KubeError if a node cannot be patched
+ */
+export async function suspectClosedNodes(client: KubeClient, record: RunRecord, now: number): Promise<void> {
+  const known = { ...record.lastBatch, ...record.cluster?.operation, watched: [...watchedBy(record)] }
+  for (const node of closedNodes(record, await listNodes(client)))
+    await patch(client, node, changeOf(RUN_MARKS, cordonAsSuspect(known, idleFacts(node)), now))
 }
 
 export interface UnreleasedNode {

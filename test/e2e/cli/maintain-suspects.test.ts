@@ -12,7 +12,7 @@ beforeAll(async () => {
 }, 300_000)
 
 /** The first patch of worker-2 takes its GPUs away, and that run is aborted. */
-async function startAfterAbort() {
+async function startAfterAbort(isInterrupted = false) {
   const world = await startMaintainWorld(cli)
   const offer = (name: string, count: number) =>
     world.client.patch(
@@ -27,7 +27,11 @@ async function startAfterAbort() {
   await run.runsFor('worker-2')
   await offer('worker-2', 0)
   world.release('worker-2')
-  await expectEnd(run, 9, 'Suspect: worker-2.')
+  if (isInterrupted) {
+    await run.says('worker-2 offers 0')
+    run.child.kill('SIGINT')
+    await expectEnd(run, 130)
+  } else await expectEnd(run, 9, 'Suspect: worker-2.')
   await expectEnd({ ended: world.abort() }, 0, 'worker-2 stays suspect until you uncordon it')
   world.write('ran', '')
   return { ...world, offer }
@@ -45,6 +49,12 @@ describe.concurrent('after an abort', { timeout: 400_000 }, () => {
     const cause = 'worker-2 offers 0 nvidia.com/gpu instead of 4'
     await expectEnd(world.maintain("--only-if 'test {node} != worker-2' --node-timeout 15s"), 9, cause)
     expect([world.ran(), await world.cordoned()]).toEqual([['worker-1', 'worker-2'], ['worker-2']])
+  })
+
+  test('a node that had lost its GPUs when the run was cancelled is suspect too', async () => {
+    await using world = await startAfterAbort(true)
+    await expectEnd(world.maintain('--node-timeout 15s'), 9, 'worker-2 offers 0 nvidia.com/gpu instead of 4')
+    expect([world.ran(), await world.cordoned()]).toEqual([['worker-2'], ['worker-2']])
   })
 
   test('--assume-done accepts a node that was repaired by hand', async () => {

@@ -5,12 +5,21 @@ import type { Node } from '../../../../api/builtin/node.ts'
 import { deletePlaceholders } from '../../../../controllers/node-operation/placeholders.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import type { RunEnd } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { watchedBy } from '../../../../core/maintain/unsettled-change.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { sameStatus } from '../../../../core/status-equality.ts'
+import type { KubeClient } from '../../../../kube/client/client.ts'
 import { deleteExact } from '../../../../kube/delete-exact.ts'
 import { leaderClient } from '../../../../kube/election/leader-client.ts'
-import { hasTraces, listNodes, releaseNodes } from '../../../../operator/maintain/node-marks.ts'
+import {
+  closedNodes,
+  hasTraces,
+  listNodes,
+  releaseNodes,
+  suspectClosedNodes,
+} from '../../../../operator/maintain/node-marks.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
 import { nodesToGiveBack } from './retirement.ts'
@@ -33,6 +42,8 @@ interface Leftovers {
   readonly unverified: readonly string[]
   /** The last message of a run that was killed while moved pods failed or had not recovered. Such a run has no `damage`. */
   readonly unsettled?: string
+  /** The nodes that have a new taint or lack a resource since their command. The abort cordons them as suspect. */
+  readonly closed?: readonly string[]
   /** The nodes in service that have had the same command as a suspect node. */
   readonly sameChange?: readonly string[]
   /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
@@ -42,7 +53,7 @@ interface Leftovers {
 }
 
 function leftoversOf({ request }: Session, record: RunRecord | undefined, nodes: readonly Node[]): Leftovers {
-  const { operation, unverifiedNodes = [], damage = [] } = record?.cluster ?? {}
+  const { operation, damage = [] } = record?.cluster ?? {}
   const isUnsettled = operation?.failingSince !== undefined || operation?.workloads?.some(({ recovered }) => !recovered)
   const ofPods = {
     damage: damage.map(({ name }) => name),
@@ -50,16 +61,24 @@ function leftoversOf({ request }: Session, record: RunRecord | undefined, nodes:
   }
   if (request.verb === 'retire')
     return { ...ofPods, unverified: [], ...nodesToGiveBack(request.selection.selector, record, nodes) }
-  const suspects = nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
-  const unverified = (operation?.watched ?? unverifiedNodes)
+  const closed = closedNodes(record, nodes).map(({ metadata }) => metadata.name)
+  const suspects = [...nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name), ...closed]
+  const unverified = (record ? watchedBy(record) : [])
     .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)) && !suspects.includes(name))
     .map(({ name }) => name)
   const changed = [...((suspects.length > 0 && record?.commands) || [])].filter(([, command]) => isFinished(command))
   const sameChange = changed.map(([name]) => name).filter((name) => !suspects.includes(name))
-  return { ...ofPods, unverified, ...(sameChange.length > 0 && { sameChange }) }
+  return { ...ofPods, unverified, ...(closed.length > 0 && { closed }), ...(sameChange.length > 0 && { sameChange }) }
 }
 
-function warningsOf({ damage, unsettled, unverified, sameChange = [], commanded = [] }: Leftovers): string[] {
+function warningsOf({
+  damage,
+  unsettled,
+  unverified,
+  closed = [],
+  sameChange = [],
+  commanded = [],
+}: Leftovers): string[] {
   return [
     damage.length > 0 &&
       `When the run stopped, these had not recovered: ${damage.join(', ')}. Check them, because no run waits for them after an abort.`,
@@ -67,6 +86,8 @@ function warningsOf({ damage, unsettled, unverified, sameChange = [], commanded 
       `The run was interrupted before its moved pods were known to run. Check them, because no run waits for them after an abort. Its last state was: ${unsettled}`,
     unverified.length > 0 &&
       `When the run stopped, the change of ${unverified.join(', ')} was not verified. Check that, because an abort returns uncordoned nodes to the load balancers.`,
+    closed.length > 0 &&
+      `The command has left a new taint or fewer resources on ${closed.join(', ')}. An abort cordons such nodes as suspect.`,
     sameChange.length > 0 &&
       `The command that has probably broken a node has also run on ${sameChange.join(', ')}. Repair those too, because no run remembers them after an abort.`,
     commanded.length > 0 &&
@@ -96,6 +117,21 @@ function refuseOtherSelectors({ request }: Session, record: RunRecord | undefine
     )
 }
 
+async function removeRun(
+  session: Session,
+  client: KubeClient,
+  stored: StoredRun | undefined,
+  { record, givesBack }: Pick<RunEnd, 'record' | 'givesBack'>,
+): Promise<void> {
+  const end = { record, isFinal: true, givesBack, now: Date.now() }
+  if (record !== undefined) await suspectClosedNodes(client, record, end.now)
+  const unreleased = await releaseNodes(client, await listNodes(client), end)
+  if (unreleased.length > 0) throw unreleasedError(session, unreleased)
+  const room = record && roomOf(record.options)
+  if (room !== undefined) await deletePlaceholders(client, room)
+  if (stored !== undefined) await deleteExact(client, CONFIG_MAPS, stored.object.metadata, stored.object.metadata.uid)
+}
+
 export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<ExitCode> {
   const { context, request, cluster, lock } = session
   const { output } = context
@@ -111,21 +147,14 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
     for (const warning of [...warningsOf(leftovers), ...unfinishedMachines(record)]) output.line(warning)
   if (aborted) {
     await requireConsent(session, questionOf(session, leftovers))
-    await withRetries(session, async () => {
-      const end = { record, isFinal: true, givesBack, now: Date.now() }
-      const unreleased = await releaseNodes(client, await listNodes(client), end)
-      if (unreleased.length > 0) throw unreleasedError(session, unreleased)
-      const room = record && roomOf(record.options)
-      if (room !== undefined) await deletePlaceholders(client, room)
-      if (stored !== undefined)
-        await deleteExact(client, CONFIG_MAPS, stored.object.metadata, stored.object.metadata.uid)
-    })
+    await withRetries(session, () => removeRun(session, client, stored, { record, givesBack }))
   }
-  const cordoned = cordonedNodes(nodes, record).filter(({ node }) => !givesBack?.has(node))
+  const left = leftovers.closed ? await listNodes(client) : nodes
+  const cordoned = cordonedNodes(left, record).filter(({ node }) => !givesBack?.has(node))
   await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned, ...leftovers }, () => {
     for (const line of describeAbort(session, hasRun, leftovers)) output.line(line)
     printCordoned(context, cordoned)
-    for (const line of adviceFor(session, cordoned, nodes)) output.line(line)
+    for (const line of adviceFor(session, cordoned, left)) output.line(line)
   })
   return EXIT.ok
 }
