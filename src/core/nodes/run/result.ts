@@ -176,7 +176,7 @@ export function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | 
 export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
-    ...list('left out', byCause(leftOut(facts, outcome).filter(isWorthNaming))),
+    ...list('Left out', byCause(leftOut(facts, outcome).filter(isWorthNaming))),
     ...list('blocked too', alsoBlocked(facts, outcome)),
     ...list(
       isDeleted(facts) || hasUnclearSurge(facts) ? 'left to you' : 'left for the next rotation',
