@@ -11,6 +11,9 @@ beforeAll(async () => {
   return installed[Symbol.dispose]
 }, 300_000)
 
+const status = (world: Awaited<ReturnType<typeof startMaintainWorld>>) =>
+  world.shell(`kobe node status --context ${world.config['current-context']}`)
+
 /** The first patch of worker-2 takes its GPUs away, and that run is aborted. */
 async function startAfterAbort(isInterrupted = false) {
   const world = await startMaintainWorld(cli)
@@ -31,7 +34,10 @@ async function startAfterAbort(isInterrupted = false) {
     await run.says('worker-2 offers 0')
     run.child.kill('SIGINT')
     await expectEnd(run, 130)
-  } else await expectEnd(run, 9, 'Suspect: worker-2.')
+  } else {
+    await expectEnd(run, 9, 'Suspect: worker-2.')
+    await expectEnd(status(world), 0, '0 of 1 node done')
+  }
   await expectEnd({ ended: world.abort() }, 0, 'worker-2 stays suspect until you uncordon it')
   world.write('ran', '')
   return { ...world, offer }
@@ -55,6 +61,12 @@ describe.concurrent('after an abort', { timeout: 400_000 }, () => {
     await using world = await startAfterAbort(true)
     await expectEnd(world.maintain('--node-timeout 15s'), 9, 'worker-2 offers 0 nvidia.com/gpu instead of 4')
     expect([world.ran(), await world.cordoned()]).toEqual([['worker-2'], ['worker-2']])
+  })
+
+  test('the status names a node that was uncordoned by hand, and is still out of the load balancers', async () => {
+    await using world = await startAfterAbort()
+    await world.client.patch(NODES, { name: 'worker-2' }, { type: 'merge', body: { spec: { unschedulable: null } } })
+    await expectEnd(status(world), 0, 'out of the load balancers: worker-2')
   })
 
   test('--assume-done accepts a node that was repaired by hand', async () => {

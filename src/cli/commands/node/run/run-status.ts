@@ -1,13 +1,15 @@
 /** Implements `kobe node status` for the run of a cluster, with nothing but a kubeconfig. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
+import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { plural } from '../../../../base/plural.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
-import { nodesNeedingALook } from '../../../../core/maintain/failures.ts'
+import { idleFacts } from '../../../../controllers/cluster/members.ts'
+import { failedTurns, nodesNeedingALook } from '../../../../core/maintain/failures.ts'
 import { type LastTurn, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
-import { finishedCount, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
+import { finishedCount, isFinished, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
 import { describeRequest } from '../../../../core/maintain/requests.ts'
 import { renderOperation } from '../../../../core/maintain/run-objects.ts'
 import { operationView } from '../../../../http/operations/operation-view.ts'
@@ -55,7 +57,9 @@ function runView(record: RunRecord, { live }: Presence, cluster: UserCluster) {
     startedAt: record.startedAt,
     reason: record.options.reason,
     parts: record.parts ?? [],
-    done: finishedCount(record),
+    // A suspect node has finished its command, but the run's result does not count it as done.
+    done:
+      finishedCount(record) - failedTurns(record).filter(({ node }) => isFinished(record.commands.get(node))).length,
     total: record.nodes?.length ?? 0,
     needALook: nodesNeedingALook(record),
     operation: { ...operation, cluster: cluster.context },
@@ -111,6 +115,12 @@ function printNodes({ output }: CommandContext, nodes: readonly ReturnType<typeo
   output.section(['NODE', 'LAST SUCCESS', 'LAST TURN', 'ENDED', 'TOOK', 'RUN', 'BY', 'REASON'], rows)
 }
 
+const isExcluded = (node: Node): boolean =>
+  !node.spec?.unschedulable && idleFacts(node).guards?.loadBalancers === 'ours'
+
+const describeExcluded = (names: readonly string[]): string =>
+  `These nodes take pods, but Kobe has left them out of the load balancers: ${names.join(', ')}. If they are sound, run \`kubectl label node ${names.join(' ')} ${Label.excludeFromLoadBalancers}-\`.`
+
 export const showRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const { output, signal } = context
@@ -118,13 +128,17 @@ export const showRun = (context: CommandContext, input: CommandInput): Promise<u
     const stored = await readRun(cluster.client)
     const run = stored?.record && runView(stored.record, presence, cluster)
     const { freezes } = presence.requests
-    const nodes = (await listNodes(cluster.client)).map(nodeView)
-    await output.result({ context: cluster.context, server: cluster.server, run, freezes, nodes }, () => {
+    const listed = await listNodes(cluster.client)
+    const nodes = listed.map(nodeView)
+    // A live run removes the label itself, once it has verified the node.
+    const excluded = presence.live ? [] : listed.filter(isExcluded).map(({ metadata }) => metadata.name)
+    await output.result({ context: cluster.context, server: cluster.server, run, freezes, nodes, excluded }, () => {
       output.line(describeCluster(cluster))
       output.say('', describeLife(stored, presence))
       for (const freeze of freezes)
         output.say('', `Frozen since ${freeze.since || 'an unknown time'}, ${describeRequest(freeze)}`, 'busy')
       if (run) printRun(context, run)
       printNodes(context, nodes)
+      if (excluded.length > 0) output.say('', describeExcluded(excluded))
     })
   })
