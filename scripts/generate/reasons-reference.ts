@@ -26,8 +26,9 @@ kubectl -n kobe-system get events --field-selector reason=DrainFailed
 kubectl -n kobe-system wait managedcluster/demo --for=condition=Ready
 \`\`\`
 
-The normal output of a node command describes the cause in words. To get its code, use \`-o wide\` or \`-o json\`, or read the report or
-\`status.lastError\`. [The runbook](../guides/runbook-rollout-stopped.md) has the steps to resume a rollout that stopped.`
+The normal output of a node command describes the cause in words. To see the reason code too, add \`-o wide\` or \`-o json\` to the command.
+The code is also in the output of \`kobe node report\`, and in the ManagedCluster's \`status.lastError\`.
+[The runbook](../guides/runbook-rollout-stopped.md) has the steps to resume a rollout that stopped.`
 
 async function document(): Promise<string> {
   const sections = await Promise.all(
@@ -48,6 +49,7 @@ interface Entry {
 /** A comment line is the title of a table; a sentence and a key are a row. @throws Error for a key without a sentence. */
 function tables(source: string, remedies: Readonly<Record<string, string | undefined>>): string[] {
   const lines: string[] = []
+  const firstWith = new Map<string, string>()
   let meaning = ''
   for (const line of source.split('\n')) {
     const title = /^ {2}\/\/ (.+)$/.exec(line)?.[1]
@@ -55,10 +57,22 @@ function tables(source: string, remedies: Readonly<Record<string, string | undef
     meaning = /^ {2}\/\*\* (.+) \*\/$/.exec(line)?.[1] ?? meaning
     const code = /^ {2}([A-Z]\w+): '\1',$/.exec(line)?.[1]
     if (code === undefined) continue
-    lines.push(rowOf({ code, meaning, remedy: remedies[code] ?? '' }))
+    lines.push(rowOf({ code, meaning, remedy: remedyOnce(code, remedies[code], firstWith) }))
     meaning = ''
   }
   return lines.flatMap((line) => (line.startsWith('###') && lines.indexOf(line) > 0 ? ['', line] : [line])).concat('')
+}
+
+/** A longer remedy is printed only once. A shorter one is quicker to read than to look up. */
+const MAX_REPEATED_LENGTH = 80
+
+/** Returns the remedy, or a reference to the first reason that has it. `firstWith` records that reason for each remedy. */
+function remedyOnce(code: string, remedy: string | undefined, firstWith: Map<string, string>): string {
+  if (remedy === undefined || remedy.length <= MAX_REPEATED_LENGTH) return remedy ?? ''
+  const first = firstWith.get(remedy)
+  if (first !== undefined) return `Do the same as for \`${first}\`.`
+  firstWith.set(remedy, code)
+  return remedy
 }
 
 function rowOf({ code, meaning, remedy }: Entry): string {
