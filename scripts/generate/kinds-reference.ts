@@ -157,11 +157,20 @@ function isSecretKey({ properties = {} }: StructuralSchema): boolean {
   return Object.keys(properties).join() === 'name,key' && properties.key?.default !== undefined
 }
 
+/** Returns the text that stands for a field whose own fields are not listed. */
+function summaryOf({ part }: Table, { description }: StructuralSchema, path: string): string | undefined {
+  // The first sentence says what happens instead; the others describe a feature that does not exist.
+  if (description?.startsWith(NOT_IMPLEMENTED)) return cell(description.split(/(?<=\.) /)[0])
+  // No user reads or writes the record of a running operation, which has nearly two hundred fields.
+  if (part !== 'status' || path !== 'operation') return undefined
+  return `${cell(description)} Its fields are Kobe's own record of the progress, and \`kubectl explain\` describes them.`
+}
+
 /** Returns the rows of a structure the first time, and a link to them afterwards. */
 function below(place: Table, field: StructuralSchema, path: string): { rows?: string[]; meaning?: string } {
   const structure = field.items ?? field
-  // The first sentence says what happens instead; the others describe a feature that does not exist.
-  if (field.description?.startsWith(NOT_IMPLEMENTED)) return { meaning: cell(field.description.split(/(?<=\.) /)[0]) }
+  const summary = summaryOf(place, field, path)
+  if (summary !== undefined) return { meaning: summary }
   if (structure.properties === undefined) return {}
   const fields = Object.entries(structure.properties)
   const plain = fields.filter(isPlain).map(([name]) => nameOf(structure, name))
