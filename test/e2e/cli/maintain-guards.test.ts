@@ -190,7 +190,8 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
     world.release('worker-2')
     const counts = '2 of 3 nodes done. Vanished: worker-4. Joined during the run, and not maintained: new-1.'
     const output = await expectEnd(run, 0, counts)
-    expect(output).toMatch(/^worker-1 +no .*\nworker-2 +yes /m)
+    expect(output).toMatch(/^worker-1: not rebooted; /m)
+    expect(output).toMatch(/^worker-2: rebooted; /m)
     expect(output).not.toContain('Without a Ready pod')
     await expectEnd(
       world.shell(`kobe node report ${/maintain-\w{8}/.exec(output)![0]}`, variables),

@@ -102,7 +102,7 @@ test('a node is back only with its DaemonSets, and one that stays broken stops t
   await world.annotate(NODES, 'worker-2', { [NODE_ANNOTATIONS.bootDelay]: '1s' })
   const cause = 'DaemonSet default/ingress is not Ready again on worker-2'
   expect((await world.ended(await world.timeOut(cause))).status?.message).toMatch(
-    new RegExp(`^DaemonSetsNotReady: .*${cause}`),
+    new RegExp(`^Suspect: worker-2. NodeSuspect: .*${cause}`),
   )
   expect([world.fewest, world.touched.has('worker-3')]).toEqual([{ ingress: 2 }, false])
   expect((await world.cluster()).status?.damage).toMatchObject([
@@ -125,7 +125,7 @@ test('the plan and the result name gaps and ended Jobs, and what was broken befo
   const { phase, message } = await world.operate('roll')
   expect(phase).toBe('Succeeded')
   expect(message).toMatch(
-    /Without a Ready pod: (Deployment default\/(pinned|single) for \d+s[,.] ){2}Ended while running: Job default\/report$/,
+    /Without a Ready pod: (Deployment default\/(pinned|single) for \d+s[,.] ){2}Ended while running: Job default\/report\. Never tried on a changed node: Deployment default\/single$/,
   )
   // The soft taint has steered it to the node that was done.
   expect(world.created('single')).toBe(2)
