@@ -195,28 +195,33 @@ test('without --only-if, a schedule starts anew once only a blocked node is left
     }
   }))
 
+function offerGpus({ api }: Cell, name: string, count: number): CommandOutcome {
+  api.patch(NODES, { name }, { status: { allocatable: { 'nvidia.com/gpu': `${count}` } } }, { subresource: 'status' })
+  return 0
+}
+
 const NIGHTLY = { options: { scheduled: true }, onlyIf: () => 0 }
 const afterFirstNode = ({ counts }: Stored): boolean => counts?.done === 1
 
 test('a schedule that was killed after its first node still blames that node for the GPUs that it has lost', () =>
   inCluster({ chosen: 3, apps: [], keeps: {} }, async ({ run, cell }) => {
-    const offer = (name: string, count: number): CommandOutcome => {
-      cell.api.patch(
-        NODES,
-        { name },
-        { status: { allocatable: { 'nvidia.com/gpu': `${count}` } } },
-        { subresource: 'status' },
-      )
-      return 0
-    }
-    for (const name of workers(3)) offer(name, 4)
-    const killed = await run({ ...NIGHTLY, diesWhen: afterFirstNode }, (node) => offer(node, 0))
-    const next = await run(NIGHTLY, (node) => offer(node, 0))
+    for (const name of workers(3)) offerGpus(cell, name, 4)
+    const killed = await run({ ...NIGHTLY, diesWhen: afterFirstNode }, (node) => offerGpus(cell, node, 0))
+    const next = await run(NIGHTLY, (node) => offerGpus(cell, node, 0))
     expect([killed.ran, next.ran, next.message]).toEqual([
       [worker(1)],
       [],
       expect.stringContaining('Suspect: worker-1'),
     ])
+  }))
+
+test('a resume notices that a finished node has lost its GPUs while no run was working', () =>
+  inCluster({ chosen: 3, apps: [], keeps: {} }, async ({ run, cell }) => {
+    for (const name of workers(3)) offerGpus(cell, name, 4)
+    await run({}, failsOn(worker(2)))
+    offerGpus(cell, worker(1), 0)
+    const { ran, message } = await run()
+    expect([ran.includes(worker(3)), message]).toEqual([false, expect.stringContaining('Suspect: worker-1')])
   }))
 
 test('a schedule proves the patch of an interrupted night before it takes a finished node again', () =>

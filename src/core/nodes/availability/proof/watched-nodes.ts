@@ -215,11 +215,18 @@ export function unverifiedNodesAfter(facts: RunFacts): WatchedNode[] | undefined
   // for those checks even if it has no node left to change.
   const hasChecks = activeChecks(facts).some(({ role }) => role !== undefined)
   const isUnconfirmed = (one: WatchedNode): boolean => hasChecks && returnedNodes(facts).includes(one)
+  // A driver may fail only after the operation has stopped, and nothing else records what the node offered.
+  const mayLoseResources = (one: WatchedNode): boolean =>
+    facts.profile.fate === 'Returns' &&
+    one.offer !== undefined &&
+    (!one.verified || lacksProof(facts)) &&
+    returnedNodes(facts).includes(one)
   const open = watchedIn(facts.lock, facts.observed.cluster).filter((one) => {
     const member = facts.byName.get(one.name)
     if (member === undefined) return false
     if (isUnsettled(member) || blamed.includes(one.name)) return true
-    return !one.verified && facts.lock.outcome?.phase !== 'Succeeded' && (isUnconfirmed(one) || !isSound(facts, one))
+    if (facts.lock.outcome?.phase === 'Succeeded') return false
+    return (!one.verified && (isUnconfirmed(one) || !isSound(facts, one))) || mayLoseResources(one)
   })
   return bounded(open.map(({ verified: _inDoubt, ...one }) => one))
 }
