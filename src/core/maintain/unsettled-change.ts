@@ -7,7 +7,7 @@ import type { WatchedNode } from '../../api/v1alpha1/proof-status.ts'
 import type { NodeFacts } from '../nodes/model.ts'
 import { newBarriersOf } from '../nodes/state/in-service.ts'
 import { lostResources } from '../nodes/state/offer.ts'
-import { type RunRecord, wayOfRun } from './record.ts'
+import { isFinished, type RunRecord, wayOfRun } from './record.ts'
 
 export const watchedBy = ({ cluster }: RunRecord): readonly WatchedNode[] =>
   cluster?.operation?.watched ?? cluster?.unverifiedNodes ?? []
@@ -22,7 +22,7 @@ export function isClosedByRun(record: RunRecord, node: NodeFacts): boolean {
     !record.commands.has(node.name)
   )
     return false
-  const before = watchedBy(record).find(({ name, verified }) => name === node.name && !verified)
+  const before = watchedBy(record).find(({ name, verified }) => name === node.name && !(verified && record.wasProven))
   if (before === undefined) return false
   return (
     newBarriersOf(before.taints, node, overrides).length + lostResources(before.offer, node.offer, overrides).length > 0
@@ -32,3 +32,20 @@ export function isClosedByRun(record: RunRecord, node: NodeFacts): boolean {
 /** Whether a killed run saw pods or DaemonSets fail on changed nodes, and had not found the cause yet. */
 export const hasOpenFailures = ({ cluster }: RunRecord): boolean =>
   (cluster?.operation?.failingSince ?? cluster?.operation?.failingDaemons) !== undefined
+
+/**
+ * Returns the changed nodes on which the run has seen a DaemonSet fail, or the moved pods that were to prove its change.
+ * After a proof, failing pods say little about their nodes.
+ */
+export function accusedNodes(record: RunRecord): string[] {
+  const { options, commands, wasProven, cluster: { operation, damage = [] } = {} } = record
+  if (wayOfRun(options) !== 'Maintain') return []
+  const ofPods = [
+    ...((operation?.failingSince && operation.changed) || []),
+    ...damage.flatMap(({ failingOn = [] }) => failingOn),
+  ]
+  const finished = [...(wasProven ? [] : ofPods), ...damage.flatMap(({ nodes = [] }) => nodes)].filter((name) =>
+    isFinished(commands.get(name)),
+  )
+  return [...new Set([...finished, ...(operation?.failingDaemons ?? []).map(({ name }) => name)])]
+}

@@ -4,6 +4,7 @@
  */
 
 import { NODES, type Node } from '../../api/builtin/node.ts'
+import { PODS, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
@@ -15,7 +16,8 @@ import { isSuspectOfRun } from '../../core/maintain/node-changes.ts'
 import { planRetiredMark, planRunEnd, type RunEnd } from '../../core/maintain/plan-run-end.ts'
 import type { RunRecord } from '../../core/maintain/record.ts'
 import { isRetired } from '../../core/maintain/retired-nodes.ts'
-import { isClosedByRun, watchedBy } from '../../core/maintain/unsettled-change.ts'
+import { accusedNodes, isClosedByRun, watchedBy } from '../../core/maintain/unsettled-change.ts'
+import { isFlapping, isUnready } from '../../core/nodes/availability/pod-health.ts'
 import { hasRotationTaint } from '../../core/nodes/neighbours/node-labels.ts'
 import { isMaintenanceOwner, MAINTENANCE_OWNER } from '../../core/nodes/state/command.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
@@ -97,17 +99,41 @@ export async function reopenNodes(client: KubeClient, names: readonly string[]):
   for (const name of names) await ignoreNotFound(client.patch(NODES, { name }, { type: 'merge', body }))
 }
 
-/** Returns the nodes that the run would have found suspect if it had gone on. */
-export const closedNodes = (record: RunRecord | undefined, nodes: readonly Node[]): Node[] =>
-  nodes.filter((node) => record && !isSuspectOfRun(node) && isClosedByRun(record, idleFacts(node)))
+/**
+ * Returns the names of the nodes that the run would probably have found suspect if it had gone on.
+ * @throws KubeError if the pods of a node cannot be listed
+ */
+export async function findBrokenNodes(
+  client: KubeClient,
+  record: RunRecord | undefined,
+  nodes: readonly Node[],
+  now: number,
+): Promise<string[]> {
+  if (record === undefined) return []
+  const accused = accusedNodes(record)
+  const fails = (pod: TrimmedPod): boolean => isUnready(pod, now) || isFlapping(pod, now)
+  // The record may be days old, so its finding counts only while a pod still fails on the node.
+  const hasFailingPod = async (name: string): Promise<boolean> =>
+    (await listInPages(client, PODS, fails, { fieldSelector: `spec.nodeName=${name}` })).includes(true)
+  const broken: string[] = []
+  for (const node of nodes.filter((one) => !isSuspectOfRun(one)).map(idleFacts))
+    if (isClosedByRun(record, node) || (node.ready && accused.includes(node.name) && (await hasFailingPod(node.name))))
+      broken.push(node.name)
+  return broken
+}
 
 /**
- * Cordons those nodes as suspect before an abort, which deletes the only record of what they had before their command.
+ * Cordons nodes as suspect before an abort, which deletes the only record of what they had before their command.
  * @throws KubeError if a node cannot be patched
  */
-export async function suspectClosedNodes(client: KubeClient, record: RunRecord, now: number): Promise<void> {
+export async function suspectNodes(
+  client: KubeClient,
+  record: RunRecord,
+  names: readonly string[],
+  now: number,
+): Promise<void> {
   const known = { ...record.lastBatch, ...record.cluster?.operation, watched: [...watchedBy(record)] }
-  for (const node of closedNodes(record, await listNodes(client)))
+  for (const node of (await listNodes(client)).filter(({ metadata }) => names.includes(metadata.name)))
     await patch(client, node, changeOf(RUN_MARKS, cordonAsSuspect(known, idleFacts(node)), now))
 }
 

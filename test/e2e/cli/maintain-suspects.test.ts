@@ -1,6 +1,7 @@
 /** What `kobe node maintain` does about a node that an aborted run has left as suspect. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { expectEnd, expectFinished, installCli, startMaintainWorld } from '../../support/harness/maintain-world.ts'
 import { WORKERS } from '../../support/harness/services-world.ts'
 
@@ -61,6 +62,18 @@ describe.concurrent('after an abort', { timeout: 400_000 }, () => {
     await using world = await startAfterAbort(true)
     await expectEnd(world.maintain('--node-timeout 15s'), 9, 'worker-2 offers 0 nvidia.com/gpu instead of 4')
     expect([world.ran(), await world.cordoned()]).toEqual([['worker-2'], ['worker-2']])
+  })
+
+  test('a node on which the first moved pod failed when the run was cancelled is suspect too', async () => {
+    await using world = await startMaintainWorld(cli)
+    await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: 'true' })
+    const run = world.maintain()
+    await run.says('ImagePullBackOff')
+    run.child.kill('SIGINT')
+    await expectEnd(run, 130)
+    await expectEnd({ ended: world.abort() }, 0, 'worker-1 stays suspect until you uncordon it')
+    await expectEnd(world.maintain('--scheduled'), 11, 'an earlier run has probably broken worker-1')
+    expect(world.ran()).toEqual(['worker-1'])
   })
 
   test('the status names a node that was uncordoned by hand, and is still out of the load balancers', async () => {

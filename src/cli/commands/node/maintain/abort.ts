@@ -14,11 +14,11 @@ import type { KubeClient } from '../../../../kube/client/client.ts'
 import { deleteExact } from '../../../../kube/delete-exact.ts'
 import { leaderClient } from '../../../../kube/election/leader-client.ts'
 import {
-  closedNodes,
+  findBrokenNodes,
   hasTraces,
   listNodes,
   releaseNodes,
-  suspectClosedNodes,
+  suspectNodes,
 } from '../../../../operator/maintain/node-marks.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
@@ -42,8 +42,8 @@ interface Leftovers {
   readonly unverified: readonly string[]
   /** The last message of a run that was killed while moved pods failed or had not recovered. Such a run has no `damage`. */
   readonly unsettled?: string
-  /** The nodes that have a new taint or lack a resource since their command. The abort cordons them as suspect. */
-  readonly closed?: readonly string[]
+  /** The nodes that have a new taint, fewer resources or failing pods since their command. The abort cordons them as suspect. */
+  readonly broken?: readonly string[]
   /** The nodes in service that have had the same command as a suspect node. */
   readonly sameChange?: readonly string[]
   /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
@@ -52,7 +52,12 @@ interface Leftovers {
   readonly commanded?: readonly string[]
 }
 
-function leftoversOf({ request }: Session, record: RunRecord | undefined, nodes: readonly Node[]): Leftovers {
+function leftoversOf(
+  { request }: Session,
+  record: RunRecord | undefined,
+  nodes: readonly Node[],
+  broken: readonly string[],
+): Leftovers {
   const { operation, damage = [] } = record?.cluster ?? {}
   const isUnsettled = operation?.failingSince !== undefined || operation?.workloads?.some(({ recovered }) => !recovered)
   const ofPods = {
@@ -61,21 +66,20 @@ function leftoversOf({ request }: Session, record: RunRecord | undefined, nodes:
   }
   if (request.verb === 'retire')
     return { ...ofPods, unverified: [], ...nodesToGiveBack(request.selection.selector, record, nodes) }
-  const closed = closedNodes(record, nodes).map(({ metadata }) => metadata.name)
-  const suspects = [...nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name), ...closed]
+  const suspects = [...nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name), ...broken]
   const unverified = (record ? watchedBy(record) : [])
     .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)) && !suspects.includes(name))
     .map(({ name }) => name)
   const changed = [...((suspects.length > 0 && record?.commands) || [])].filter(([, command]) => isFinished(command))
   const sameChange = changed.map(([name]) => name).filter((name) => !suspects.includes(name))
-  return { ...ofPods, unverified, ...(closed.length > 0 && { closed }), ...(sameChange.length > 0 && { sameChange }) }
+  return { ...ofPods, unverified, ...(broken.length > 0 && { broken }), ...(sameChange.length > 0 && { sameChange }) }
 }
 
 function warningsOf({
   damage,
   unsettled,
   unverified,
-  closed = [],
+  broken = [],
   sameChange = [],
   commanded = [],
 }: Leftovers): string[] {
@@ -86,8 +90,8 @@ function warningsOf({
       `The run was interrupted before its moved pods were known to run. Check them, because no run waits for them after an abort. Its last state was: ${unsettled}`,
     unverified.length > 0 &&
       `When the run stopped, the change of ${unverified.join(', ')} was not verified. Check that, because an abort returns uncordoned nodes to the load balancers.`,
-    closed.length > 0 &&
-      `The command has left a new taint or fewer resources on ${closed.join(', ')}. An abort cordons such nodes as suspect.`,
+    broken.length > 0 &&
+      `The command has left a new taint, fewer resources or failing pods on ${broken.join(', ')}. An abort cordons such nodes as suspect.`,
     sameChange.length > 0 &&
       `The command that has probably broken a node has also run on ${sameChange.join(', ')}. Repair those too, because no run remembers them after an abort.`,
     commanded.length > 0 &&
@@ -121,10 +125,10 @@ async function removeRun(
   session: Session,
   client: KubeClient,
   stored: StoredRun | undefined,
-  { record, givesBack }: Pick<RunEnd, 'record' | 'givesBack'>,
+  { record, givesBack, broken }: Pick<RunEnd, 'record' | 'givesBack'> & Pick<Leftovers, 'broken'>,
 ): Promise<void> {
   const end = { record, isFinal: true, givesBack, now: Date.now() }
-  if (record !== undefined) await suspectClosedNodes(client, record, end.now)
+  if (record && broken) await suspectNodes(client, record, broken, end.now)
   const unreleased = await releaseNodes(client, await listNodes(client), end)
   if (unreleased.length > 0) throw unreleasedError(session, unreleased)
   const room = record && roomOf(record.options)
@@ -139,7 +143,7 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   const nodes = await listNodes(client)
   const record = stored?.record && withFinishedNodes(stored.record, nodes)
   refuseOtherSelectors(session, record)
-  const leftovers = leftoversOf(session, record, nodes)
+  const leftovers = leftoversOf(session, record, nodes, await findBrokenNodes(client, record, nodes, Date.now()))
   const givesBack = leftovers.givenBack && new Set(leftovers.givenBack)
   const hasRun = stored !== undefined || nodes.some(hasTraces)
   const aborted = (hasRun || Boolean(givesBack?.size)) && !request.isDryRun
@@ -147,9 +151,9 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
     for (const warning of [...warningsOf(leftovers), ...unfinishedMachines(record)]) output.line(warning)
   if (aborted) {
     await requireConsent(session, questionOf(session, leftovers))
-    await withRetries(session, () => removeRun(session, client, stored, { record, givesBack }))
+    await withRetries(session, () => removeRun(session, client, stored, { record, givesBack, ...leftovers }))
   }
-  const left = leftovers.closed ? await listNodes(client) : nodes
+  const left = leftovers.broken ? await listNodes(client) : nodes
   const cordoned = cordonedNodes(left, record).filter(({ node }) => !givesBack?.has(node))
   await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned, ...leftovers }, () => {
     for (const line of describeAbort(session, hasRun, leftovers)) output.line(line)
