@@ -89,7 +89,8 @@ function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = 
   const headline = `${subject} ${cluster.name} ${VERBS[event]}`
   if (event === 'Started') return headline
   const next = remedy !== undefined && NEEDS_A_PERSON.includes(event) ? `. Next: ${remedy}` : ''
-  return `${headline}: ${withoutCodes(message)}`.slice(0, maxLength - next.length) + next
+  // The headline of a freeze already says `frozen`.
+  return `${headline}: ${withoutCodes(message).replace(/^frozen: /, '')}`.slice(0, maxLength - next.length) + next
 }
 
 /**

@@ -438,11 +438,9 @@ describe.runIf(!ON_REAL_HOST)('a state folder with one damaged file', () => {
       (await signalProcess(JSON.parse(readFileSync(join(kobe.stateDir, 'up.json'), 'utf8')), signal))
     await signalKobe('SIGSTOP')
     renameSync(folder, copyOf('away'))
-    const result = await kobe.cli('backup', '--force', archive).finally(() => {
-      // The folder is put back, so that the purge finds and stops the cluster's process.
-      renameSync(copyOf('away'), folder)
-      return signalKobe('SIGCONT')
-    })
+    // The folder is put back afterwards, so that the purge finds and stops the cluster's process.
+    const result = await kobe.cli('backup', '--force', archive).finally(() => renameSync(copyOf('away'), folder))
+    await signalKobe('SIGCONT')
     expect(result).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(`are damaged: ${folder}\n`) })
     expect(readFileSync(archive).equals(before)).toBe(true)
     await expectPurge(leased)

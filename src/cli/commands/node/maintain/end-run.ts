@@ -240,6 +240,9 @@ function errorOf(run: Run, cleaned: CleanedUp, ended: OperationView | undefined)
   if (ended?.phase === 'Succeeded' && unreleased.length > 0) return unreleasedError(run, unreleased)
   if (isPostponed(run, ended))
     return new UserError(`the time of --until has passed, with ${plural(notDone.length, 'node')} to go`, {
+      why:
+        run.lock.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`).join('; ') ||
+        undefined,
       fix: howToGoOn(run, cleaned),
       code: 'UnfinishedRun',
       exitCode: EXIT.timeout,

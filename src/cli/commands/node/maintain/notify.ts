@@ -37,7 +37,7 @@ function readSecret<T>(source: string, cwd: string, expected: string, parse: (te
   if (value !== undefined) return value
   throw usageError(
     `--notify cannot use ${source}, which ${text ? 'has another format' : 'is empty'}`,
-    `put ${expected} there`,
+    `it must contain ${expected}`,
   )
 }
 

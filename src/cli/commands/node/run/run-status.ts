@@ -8,6 +8,7 @@ import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
 import { failedTurns, nodesNeedingALook } from '../../../../core/maintain/failures.ts'
 import { type LastTurn, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
+import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
 import { finishedCount, isFinished, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
 import { describeRequest } from '../../../../core/maintain/requests.ts'
@@ -97,7 +98,11 @@ function printRun(context: CommandContext, run: RunView): void {
 
 function nodeView(node: Node) {
   const { command: _ofRun, ...turn } = lastTurnOf(node) ?? {}
-  return { name: node.metadata.name, ...(turn as Partial<LastTurn>) }
+  return {
+    name: node.metadata.name,
+    ...(turn as Partial<LastTurn>),
+    ...(isSuspectOfRun(node) && { outcome: 'Suspect' }),
+  }
 }
 
 /** Lists the nodes that have waited longest for a success first. */

@@ -133,7 +133,7 @@ export const cancelRun = (context: CommandContext, input: CommandInput): Promise
     const ended = waits || run === undefined
     await context.output.result({ context: cluster.context, run, ended }, () =>
       context.output.line(
-        `${run ?? 'The run'} ${ended ? 'has ended' : 'ends after the nodes in progress'}; --resume does the rest.`,
+        `${run ?? 'The run'} ${ended ? 'has ended' : 'ends after the nodes in progress'}; \`kobe node status\` says what is left.`,
       ),
     )
   })
