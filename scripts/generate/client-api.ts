@@ -1,13 +1,15 @@
 /** Types and routes of the HTTP client, out of the same description as deploy/openapi.json. */
 import { compile, type JSONSchema } from 'json-schema-to-typescript'
 import { describeApi } from '../../src/http/describe-api.ts'
-import { withInlineSchemas } from '../../src/http/server/named-schemas.ts'
+import { mapReferences } from '../../src/http/server/named-schemas.ts'
 import { KOBE_VERSION } from '../../src/version.ts'
 import type { Generator } from './generated-files.ts'
 
 const FOLDER = 'src/client/generated'
 const STYLE = { semi: false, singleQuote: true, printWidth: 120 } as const
 const MADE_BY = 'Made by `npm run generate` out of the routes of the HTTP API; never edit it by hand.'
+/** Matches a comment that the compiler has spread over three lines, although its text has only one. */
+const ONE_LINE_COMMENT = /\/\*\*\n *\* (.*)\n *\*\//g
 
 interface Parameter {
   readonly name: string
@@ -30,6 +32,11 @@ interface Operation {
   readonly responses: Readonly<Record<string, Content>>
 }
 
+interface Description {
+  readonly paths: Readonly<Record<string, Record<string, Operation>>>
+  readonly components: { readonly schemas: Readonly<Record<string, JSONSchema>> }
+}
+
 interface Route {
   readonly method: string
   readonly path: string
@@ -40,38 +47,50 @@ export const clientApi: Generator = {
   name: 'client',
   owns: [FOLDER],
   async run() {
-    // The library's types are reached through `Operations`, so a name in the document must not change them.
-    const document = withInlineSchemas(await describeApi(KOBE_VERSION))
-    const routes = routesOf(document as { paths: Record<string, Record<string, Operation>> })
+    // The compiler would make a numbered copy of a type for each reference that has a description of its own, so the
+    // references are given to it as type names.
+    const document = mapReferences(await describeApi(KOBE_VERSION), (name, beside) => ({ ...beside, tsType: name }))
+    const { paths, components } = document as Description
+    const routes = routesOf(paths)
     return new Map([
-      [`${FOLDER}/api.ts`, await typesOf(routes)],
+      [`${FOLDER}/api.ts`, await typesOf(routes, components.schemas)],
       [`${FOLDER}/routes.ts`, tableOf(routes)],
     ])
   },
 }
 
 /** Returns only the routes that a client calls, which excludes probes, metrics and the OpenAPI document itself. */
-function routesOf(description: { readonly paths: Readonly<Record<string, Record<string, Operation>>> }): Route[] {
-  return Object.entries(description.paths)
+function routesOf(paths: Description['paths']): Route[] {
+  return Object.entries(paths)
     .filter(([path]) => ['/v1/', '/oidc/', '/.well-known/'].some((start) => path.startsWith(start)))
     .flatMap(([path, operations]) =>
       Object.entries(operations).map(([method, operation]) => ({ method: method.toUpperCase(), path, operation })),
     )
 }
 
-function typesOf(routes: readonly Route[]): Promise<string> {
+async function typesOf(routes: readonly Route[], named: Description['components']['schemas']): Promise<string> {
   const properties = Object.fromEntries(routes.map(({ operation }) => [operation.operationId, schemaOf(operation)]))
   const schema: JSONSchema = {
     description: 'What each operation takes and answers.',
     ...closed(properties, Object.keys(properties)),
   }
-  return compile(schema, 'Operations', {
+  const declarations = await Promise.all([
+    declarationOf('Operations', schema),
+    ...Object.entries(named).map(([name, one]) => declarationOf(name, withUnknown(one))),
+  ])
+  return [`/** ${MADE_BY} */\n`, ...declarations].join('\n')
+}
+
+async function declarationOf(name: string, schema: JSONSchema): Promise<string> {
+  const text = await compile(schema, name, {
     additionalProperties: false,
     // Otherwise a list of at most 16 becomes a choice of 17 tuples.
     ignoreMinAndMaxItems: true,
-    bannerComment: `/** ${MADE_BY} */`,
+    bannerComment: '',
     style: STYLE,
   })
+  // An interface cannot be assigned to `Record<string, unknown>`, so a program that passes on an answer would not compile.
+  return text.replace(`export interface ${name} {`, `export type ${name} = {`).replace(ONE_LINE_COMMENT, '/** $1 */')
 }
 
 function schemaOf({ summary = '', parameters = [], requestBody, responses }: Operation): JSONSchema {

@@ -35,12 +35,16 @@ export function withNamedSchemas<T extends Document>(document: T): T {
 /** Returns the document with each reference in its paths replaced by the schema that it names. */
 export function withInlineSchemas<T extends Document>(document: T): T {
   const named = new Map<string, Schema>(Object.entries(document.components?.schemas ?? {}))
-  const inline = (value: Schema): unknown => {
-    const { $ref, ...beside } = value
-    if (typeof $ref !== 'string') return value
-    return mapObjects({ ...named.get($ref.slice(PREFIX.length)), ...beside }, inline)
-  }
-  return { ...document, paths: mapObjects(document.paths, inline) }
+  const inline = (name: string, beside: Schema): unknown => mapReferences({ ...named.get(name), ...beside }, inline)
+  return { ...document, paths: mapReferences(document.paths, inline) }
+}
+
+/** Returns a copy of a JSON value in which `change` has replaced each reference. `beside` has the reference's other fields. */
+export function mapReferences(value: unknown, change: (name: string, beside: Schema) => unknown): unknown {
+  return mapObjects(value, (object) => {
+    const { $ref, ...beside } = object
+    return typeof $ref === 'string' ? change($ref.slice(PREFIX.length), beside) : object
+  })
 }
 
 /** Returns a copy of a JSON value in which `change` has replaced each object, the innermost first. */
