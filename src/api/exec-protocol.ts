@@ -3,10 +3,3 @@ export const EXEC_PROTOCOL = 'v5.channel.k8s.io'
 
 /** The channel numbers. The first byte of each WebSocket message says which channel it belongs to. */
 export const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const
-
-/**
- * The port on which a member with containers serves Kobe's aggregated APIs, such as `NODE_API`. On a Node without
- * `MACHINE_LABEL`, as in members of earlier releases, the client reaches this port through the node's `proxy`
- * subresource to run `ctr images`.
- */
-export const IMAGE_PORT = 10270

@@ -44,13 +44,16 @@ export interface DrillRequest {
   readonly endpointDelayMs: number
 }
 
+/** The loopback port on which a member with containers serves Kobe's aggregated APIs, such as `NODE_API`. */
+export const OWN_APIS_PORT = 10270
+
 /** A series of failed requests that followed each other closely. Times are in milliseconds since the drill began. */
 export interface Outage {
   /** `fromMs` and `toMs` are the times at which the first and the last failed request were sent. */
   readonly fromMs: number
   toMs: number
-  /** The time at which the first failure was observed. Clusters that run an earlier release of Kobe do not report it. */
-  seenAtMs?: number
+  /** The time at which the first failure was observed. */
+  seenAtMs: number
   failed: number
   readonly errors: string[]
 }
@@ -72,8 +75,8 @@ export interface PodTimes {
 }
 
 export interface DrillRecord {
-  /** The times at which pods became Ready and were evicted. Clusters that run an earlier release of Kobe do not report them. */
-  readonly pods?: readonly PodTimes[]
+  /** The times at which pods became Ready and were evicted. */
+  readonly pods: readonly PodTimes[]
   readonly calls: readonly Calls[]
   /**
    * The evictions and power cuts during the drill. An eviction has `pod`, as `namespace/name`. An event without `pod`

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { expect, onTestFinished, test } from 'vitest'
 import { CHANNEL } from '../api/exec-protocol.ts'
+import { MACHINE_LABEL } from '../api/node-api.ts'
 import { createPki } from '../pki/index.ts'
 import { createApi } from './api.ts'
 import { loadImages } from './load-images.ts'
@@ -44,15 +45,23 @@ async function startNode(images: Map<string, string>, failing: readonly string[]
   return { endpoint: `https://127.0.0.1:${server.address().port}`, ca, source: 'test' }
 }
 
-async function loadInto(images: Map<string, string>, failing: readonly string[]): Promise<string[]> {
+async function loadInto(
+  images: Map<string, string>,
+  failing: readonly string[],
+  labels: Record<string, string> = { [MACHINE_LABEL]: 'control' },
+): Promise<string[]> {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-load-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   writeFileSync(join(dir, 'manifest.json'), JSON.stringify([{ RepoTags: ['known:1', 'new:1'] }]))
   const archive = Readable.from([execFileSync('tar', ['-C', dir, '-cf', '-', 'manifest.json'])])
   const cluster = await startNode(images, failing)
-  const load = { api: createApi(cluster), cluster, member: 'm', nodes: [{ metadata: { name: 'm' } }], archive }
+  const load = { api: createApi(cluster), cluster, member: 'm', nodes: [{ metadata: { name: 'm', labels } }], archive }
   return await loadImages({ ...load, signal: new AbortController().signal })
 }
+
+test('a cluster that Kobe started before 0.6.0 is refused, with the remedy', async () => {
+  await expect(loadInto(new Map(), [], {})).rejects.toMatchObject({ code: 'refused', fix: 'lease a new cluster' })
+})
 
 test('a failed import leaves no name on a broken image', async () => {
   const before = { [KNOWN]: 'sha256:good', 'sha256:config': 'sha256:good' }

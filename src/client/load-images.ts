@@ -4,7 +4,6 @@
  * `NODE_API`. The archive is streamed to all nodes at once.
  */
 
-import { IMAGE_PORT } from '../api/exec-protocol.ts'
 import { MACHINE_LABEL, NODE_API } from '../api/node-api.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { fullName } from '../base/image-name.ts'
@@ -114,7 +113,11 @@ export async function loadImages(load: Load): Promise<string[]> {
 
 function pathOfOwnNode({ metadata: { name, labels } }: GuestNode, member: string): string | undefined {
   if (labels?.[MACHINE_LABEL]) return `${NODE_API.machines}/${name}`
-  return name === member ? `/api/v1/nodes/${member}:${IMAGE_PORT}/proxy` : undefined
+  if (name !== member) return undefined
+  throw new KobeError('refused', `images cannot be loaded on ${name}`, {
+    why: 'its cluster was started by a release of Kobe before 0.6.0',
+    fix: 'lease a new cluster',
+  })
 }
 
 /**

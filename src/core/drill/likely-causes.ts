@@ -64,7 +64,7 @@ const isDaemon = ({ metadata }: Pod): boolean =>
  * together with their node.
  */
 function takenDownAt(service: Service, observed: ObservedDrill): number[] {
-  const { pods = [], events } = observed.record
+  const { pods, events } = observed.record
   const nodes = podsOf(service, observed).flatMap((pod) => (isDaemon(pod) ? (pod.spec.nodeName ?? []) : []))
   return [
     ...pods.flatMap((pod) => (selects(service, pod) ? (pod.evictedAtMs ?? []) : [])),
@@ -116,7 +116,7 @@ function causesIn(service: Service, outages: readonly Outage[], observed: Observ
 
 /** Returns the times of the evictions that left the Service without a Ready pod. */
 function emptiedAt(service: Service, { record }: ObservedDrill): number[] {
-  const pods = (record.pods ?? []).filter((pod) => selects(service, pod))
+  const pods = record.pods.filter((pod) => selects(service, pod))
   const hasReadyPod = (atMs: number): boolean =>
     pods.some(({ readyAtMs = Infinity, evictedAtMs = Infinity }) => readyAtMs <= atMs && atMs < evictedAtMs)
   return pods.flatMap(({ evictedAtMs }) => evictedAtMs ?? []).filter((atMs) => !hasReadyPod(atMs))

@@ -35,5 +35,4 @@ const WATCH_LAG_MS = 1_000
  * Returns true if the outage was noticed before `atMs`. The time of the failure is preferred to the time of sending,
  * because an eviction can cut off a request that was sent earlier.
  */
-export const failedBefore = ({ seenAtMs, fromMs }: Outage, atMs: number): boolean =>
-  (seenAtMs ?? fromMs) < atMs - WATCH_LAG_MS
+export const failedBefore = ({ seenAtMs }: Outage, atMs: number): boolean => seenAtMs < atMs - WATCH_LAG_MS

@@ -1,6 +1,6 @@
 /** Starts Kobe's own API server, controllers and scheduler in this process. */
 
-import { IMAGE_PORT } from '../../../api/exec-protocol.ts'
+import { OWN_APIS_PORT } from '../../../api/node-api.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import {
   type ControlPlaneOptions,
@@ -57,7 +57,7 @@ export async function startEmbedded(cluster: Cluster, review: JobReview): Promis
     containers: {
       kubelet: { host: '127.0.0.1', port: 10250, ca: caCert, cert, key },
       frontProxy,
-      localApis: { [`${OWN_SERVICE.namespace}/${OWN_SERVICE.name}`]: { host: '127.0.0.1', port: IMAGE_PORT } },
+      localApis: { [`${OWN_SERVICE.namespace}/${OWN_SERVICE.name}`]: { host: '127.0.0.1', port: OWN_APIS_PORT } },
       hasOwnNode: true,
       onWebSocketInput: (pod: string) => review.noteWebSocketInput(pod),
     },

@@ -7,9 +7,8 @@ import { API_SERVICES } from '../../../api/builtin/extensions.ts'
 import { ENDPOINT_SLICES } from '../../../api/builtin/networking.ts'
 import { CLUSTER_ROLES } from '../../../api/builtin/rbac.ts'
 import { STORAGE_CLASSES } from '../../../api/builtin/storage.ts'
-import { IMAGE_PORT } from '../../../api/exec-protocol.ts'
 import { LAST_APPLIED } from '../../../api/last-applied.ts'
-import { NODE_API_GROUP } from '../../../api/node-api.ts'
+import { NODE_API_GROUP, OWN_APIS_PORT } from '../../../api/node-api.ts'
 import type { DraftObject, ResourceType } from '../../../api/resource.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import type { Cluster } from './cluster.ts'
@@ -34,7 +33,7 @@ export async function createFirstObjects(
   client: KubeClient,
   { control, services, pki, isUpstream }: Cluster,
 ): Promise<void> {
-  const served = { service: OWN_SERVICE, port: IMAGE_PORT, caBundle: btoa(pki.caCert) }
+  const served = { service: OWN_SERVICE, port: OWN_APIS_PORT, caBundle: btoa(pki.caCert) }
   const own = loopbackApi({ ...served, group: NODE_API_GROUP, version: 'v1' })
   const { apiService: metrics } = loopbackApi({ ...served, group: METRICS_GROUP, version: METRICS_VERSION })
   // With the last-applied annotation, a user's `kubectl apply` of the real metrics-server also removes Kobe's port and

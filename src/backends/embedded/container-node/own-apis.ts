@@ -6,9 +6,8 @@ import type { IncomingMessage } from 'node:http'
 import { createServer } from 'node:https'
 import { json } from 'node:stream/consumers'
 import type { TLSSocket } from 'node:tls'
-import { IMAGE_PORT } from '../../../api/exec-protocol.ts'
 import type { DrillRequest } from '../../../api/node-api.ts'
-import { NODE_API, NODE_API_GROUP, POWER_VERBS } from '../../../api/node-api.ts'
+import { NODE_API, NODE_API_GROUP, OWN_APIS_PORT, POWER_VERBS } from '../../../api/node-api.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { type Answer, answerMetrics, failure, METRICS_ROOT, type MetricsSource } from '../../../kube/metrics-routes.ts'
 import type { Cluster } from './cluster.ts'
@@ -74,7 +73,7 @@ export async function serveOwnApis(parts: Parts): Promise<void> {
       socket.end(`HTTP/1.1 409 Conflict\r\nContent-Length: ${body.length}\r\n\r\n${body}`)
     }
   })
-  await once(server.listen(IMAGE_PORT, '127.0.0.1'), 'listening')
+  await once(server.listen(OWN_APIS_PORT, '127.0.0.1'), 'listening')
 }
 
 async function answer(parts: Parts, request: IncomingMessage): Promise<Answer> {

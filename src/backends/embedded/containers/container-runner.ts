@@ -16,7 +16,7 @@ import {
   NO_SPACE,
 } from '../../../api/member-messages.ts'
 import { PACKAGE_ROOT } from '../../../package-root.ts'
-import { callEngine, causeIn, EngineError } from '../container-engine/engine.ts'
+import { causeIn, EngineError } from '../container-engine/engine.ts'
 import type { MemberObservation } from '../lifecycle/member-plan.ts'
 import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
 import type { DetachedProcesses } from '../processes/detached-process.ts'
@@ -24,7 +24,7 @@ import { identify, type ProcessIdentity, signalProcess } from '../processes/proc
 import { livingProcess } from '../processes/process-runner.ts'
 import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
 import type { MemberFolder } from '../records/member-folder.ts'
-import { memberFile, NODE_CONTAINER, type ReadyRecord } from '../records/member-record.ts'
+import { memberFile, type ReadyRecord } from '../records/member-record.ts'
 import { startPollMs, WAITING_FOR } from '../records/node-link.ts'
 import {
   containerName,
@@ -150,7 +150,9 @@ async function endAttached(link: ChildProcess): Promise<void> {
 async function announcementOf(folder: MemberFolder): Promise<{ awaited?: string; address?: string }> {
   const line = (await readTextIfThere(join(folder.path, memberFile.announcement)))?.trim().split('\n').at(-1)
   if (!line) return {}
-  return line.startsWith(WAITING_FOR) ? { awaited: line.slice(WAITING_FOR.length) } : { address: line }
+  if (line.startsWith(WAITING_FOR)) return { awaited: line.slice(WAITING_FOR.length) }
+  // A line without a port must not be recorded as an address. The start then runs into its timeout.
+  return /\d$/.test(line) ? { address: line } : {}
 }
 
 /** Waits a moment and then returns the engine's error. The caller retries at once, which would be a busy loop while the engine is down. */
@@ -164,16 +166,11 @@ async function recordReady(
   folder: MemberFolder,
   record: LaunchedRecord,
   link: ProcessIdentity,
-  announced: string,
+  address: string,
 ): Promise<ReadyRecord | undefined> {
-  const args = ['port', containerName(record), `${NODE_CONTAINER.apiPort}/tcp`]
-  const address = await recordVolume(folder.path, record)
-    // A container without `owner` was started by an earlier Kobe release. Its port is published by the engine and not
-    // announced, so the engine is asked for it.
-    .then(() => (nodeOf(record).owner ? announced : callEngine(nodeOf(record).engine, args)))
-    .catch(pauseAfter)
+  const problem = await recordVolume(folder.path, record).catch(pauseAfter)
   // The error is not reported here. If the container or the engine has just stopped, the link exits too, and its log gives the cause.
-  if (address instanceof EngineError) return undefined
+  if (problem instanceof EngineError) return undefined
   const ready = { launch: record.launch.id, process: link, port: Number(address.split(':').at(-1)) }
   await writeFileAtomically(join(folder.path, memberFile.ready), JSON.stringify(ready))
   return ready

@@ -157,7 +157,7 @@ function addFailure({ outages }: Calls, { atMs, seenAtMs, error }: Failure): voi
     return
   }
   last.toMs = atMs
-  last.seenAtMs = Math.min(last.seenAtMs ?? seenAtMs, seenAtMs)
+  last.seenAtMs = Math.min(last.seenAtMs, seenAtMs)
   last.failed += 1
   if (!last.errors.includes(error)) last.errors.push(error)
 }
