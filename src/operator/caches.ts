@@ -76,21 +76,9 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
   }
 }
 
-/**
- * Returns the caches that must sync before the operator serves. The ConfigMaps are optional, because an older Role
- * may not allow listing them, and pools must still be served then. A place that the cache lacks still cannot be taken twice.
- */
-export const requiredCaches = ({
-  triggers: _,
-  places: _places,
-  ...required
-}: ControllerCaches): Record<string, Informer<KubeObject>> => required
-
-/** Starts all caches. Resolves when the required ones have synced, or on abort. */
+/** Starts all caches. Resolves when they have synced, or on abort. */
 export async function startCaches(caches: ControllerCaches, signal: AbortSignal): Promise<void> {
-  const required = Promise.all(Object.values(requiredCaches(caches)).map((informer) => informer.start(signal)))
-  const optional = Promise.all([caches.triggers.start(signal), caches.places.start(signal)])
-  await Promise.race([required, optional.then(() => required)])
+  await Promise.all(Object.values(caches).map((informer) => informer.start(signal)))
 }
 
 /** Returns a message that lists the caches that have not synced, or undefined if all have. */

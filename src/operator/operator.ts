@@ -27,7 +27,7 @@ import { installCustomResources } from '../kube/install-custom-resources.ts'
 import type { Log } from '../kube/log.ts'
 import { secretText } from '../kube/secret-data.ts'
 import { KOBE_VERSION } from '../version.ts'
-import { createCaches, requiredCaches, startCaches, unsyncedCaches } from './caches.ts'
+import { createCaches, startCaches, unsyncedCaches } from './caches.ts'
 import { tryKubeconfig } from './connect-cluster.ts'
 import { createControllerDeps, runControllers, saveHistory } from './controllers.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
@@ -129,7 +129,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       ownChecks: options.ownChecks,
     })
   const http = await serve(options, deps, { registry, diagnostics, examine })
-  const started = waitForCaches(startCaches(caches, stopped.signal), requiredCaches(caches), options)
+  const started = waitForCaches(startCaches(caches, stopped.signal), { ...caches }, options)
   const role = { isLeader: false }
   const leading = started.then(() => lead(options, deps, role, stopping.signal))
   return await onceStarted(started, {
@@ -273,7 +273,7 @@ async function serve(
         backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
       crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await deps.nodeCrdGuard.recheck()),
       onStatusPruned: (error) => deps.crdGuard.report(error),
-      notReady: () => unsyncedCaches(requiredCaches(caches)),
+      notReady: () => unsyncedCaches({ ...caches }),
       limits: options.limits,
       loginLinks: options.loginLinks,
       readPage,

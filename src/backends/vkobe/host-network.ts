@@ -43,19 +43,15 @@ export function hostNetworkReader({ client, clock }: HostDeps): ReadHostNetwork 
 async function read(client: KubeClient): Promise<HostNetwork> {
   const [{ endpoints, ports }, service, hasCilium] = await Promise.all([
     client.get(ENDPOINT_SLICES, API),
-    client.get(SERVICES, API).catch((error: unknown) => {
-      // Forbidden is ignored, because the RBAC roles of an earlier release lack this right, and most network plugins do
-      // not need the Service's address.
-      if (!isKubeError(error, 'Forbidden')) throw error
-    }),
+    client.get(SERVICES, API),
     hostHas(client, 'cilium'),
   ])
   const addresses = (endpoints ?? []).flatMap((endpoint) => endpoint.addresses)
   return {
     hostApi: { addresses, port: ports?.[0]?.port ?? 443 },
     hostApiService: {
-      addresses: [service?.spec?.clusterIP ?? []].flat(),
-      port: service?.spec?.ports?.[0]?.port ?? 443,
+      addresses: [service.spec?.clusterIP ?? []].flat(),
+      port: service.spec?.ports?.[0]?.port ?? 443,
     },
     hasCilium,
   }

@@ -5,7 +5,6 @@ import type { KubeObject } from '../../api/resource.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { HOST_PROBLEM } from '../../core/sync/names.ts'
-import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { MemberProblem } from '../backend.ts'
 import { failed, retrying } from '../parts/pods/causes.ts'
@@ -29,11 +28,7 @@ export function reportedProblem({ metadata }: KubeObject): MemberProblem | undef
 export async function lostWhileStarting({ host, target }: HostMember): Promise<MemberProblem | undefined> {
   const name = host.cached(PODS, target.uid)[0]?.spec.nodeName
   if (name === undefined || target.creationManifest !== undefined) return undefined
-  const node = await getIfPresent(host.client, NODES, { name }).catch((error: unknown) => {
-    // Forbidden is ignored, because the RBAC roles of an earlier release lack this right. The member then fails at the
-    // pool's `creatingTimeout` instead.
-    if (!isKubeError(error, 'Forbidden')) throw error
-  })
+  const node = await getIfPresent(host.client, NODES, { name })
   if (findCondition(node?.status?.conditions, 'Ready')?.status !== 'Unknown') return undefined
   return failed(Reason.MemberUnreachable, `host node ${name} stopped answering while the member was starting`)
 }

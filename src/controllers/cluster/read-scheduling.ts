@@ -137,7 +137,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     pods,
     { fresh, isHeld, ownerKinds = [], freshOwners, usesPlaceholders },
   ) => {
-    // Admission rules and pod owners are listed only for an operation or its preview. Otherwise, an older role without
+    // Admission rules and pod owners are listed only for an operation or its preview. Otherwise, a role without
     // access to them would get Forbidden errors all day.
     const isNeeded = (): boolean => isHeld || fresh
     const [volumes, apps, quotas, accounts, ...hooks] = await Promise.all([

@@ -108,10 +108,6 @@ function withToken(kubeconfig: string, token: string): string {
   return stringify({ ...config, users: config.users.map(({ name }: Any) => ({ name, user: { token } })) })
 }
 
-/** The Role as it was before triggers existed. */
-const withoutTriggerRights = (rule: Any): Any =>
-  rule.resources.includes('configmaps') ? { ...rule, verbs: ['get', 'create', 'update', 'patch'] } : rule
-
 describe('an operator with the rights of deploy/rbac', () => {
   let world: NodesWorld
   let operator: RunningOperator
@@ -126,7 +122,6 @@ describe('an operator with the rights of deploy/rbac', () => {
       host: HOST_KINDS[ON_REAL_HOST ? 1 : 0]!,
     })
     for (const object of documents()) await apply(world.client, object)
-    await setRole(withoutTriggerRights)
     const kubeconfig = withToken(world.kubeconfig, await tokenOf(world.client, OPERATOR))
     const client = createKubeClient({ kubeconfig })
     recorder = createRequestRecorder(client)
@@ -171,35 +166,10 @@ describe('an operator with the rights of deploy/rbac', () => {
     const text = await response.text()
     return { status: response.status, body: text.startsWith('{') || text.startsWith('[') ? JSON.parse(text) : text }
   }
-  let refusedUnderOlderRole = 0
-  const nothingRefused = () => expect(recorder.refused.slice(refusedUnderOlderRole)).toEqual([])
-
-  function setRole(change: (rule: Any) => Any): Promise<unknown> {
-    const role = documents().find(({ kind, metadata }) => kind === 'Role' && metadata.name === OPERATOR)
-    const path = `/apis/${role.apiVersion}/namespaces/${NAMESPACE}/roles/${OPERATOR}`
-    return world.client.raw('PUT', path, { ...role, rules: role.rules.map(change) })
-  }
-
-  it('starts under an older Role, and node operations name the missing right', async () => {
-    expect((await call('GET', '/readyz')).status).toBe(200)
-    await world.settled()
-    await world.want('workers', { offering: 'large' })
-    await world.begin('early')
-    await world.until('it says why it is frozen', async () =>
-      (await world.operation('early')).status?.message?.includes('needs list and watch on configmaps'),
-    )
-    await call('POST', '/v1/operations/early/cancel', {})
-    await world.ended('early')
-    await setRole((rule) => rule)
-    await world.until(
-      'triggers are watched',
-      async () => [...recorder.asked.values()].some(({ verb, what }) => verb === 'watch' && what === 'configmaps'),
-      50_000,
-    )
-    refusedUnderOlderRole = recorder.refused.length
-  })
+  const nothingRefused = () => expect(recorder.refused).toEqual([])
 
   it('freezes and unfreezes a cluster', async () => {
+    await world.settled()
     expect((await call('POST', '/v1/clusters/demo/freeze', { reason: 'audit' })).body.frozen).toBe('audit')
     const { status, body } = await call('DELETE', '/v1/clusters/demo/freeze')
     expect([status, body.frozen]).toEqual([200, undefined])

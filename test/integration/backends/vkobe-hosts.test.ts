@@ -99,14 +99,19 @@ describe('on an ordinary host', () => {
     await open({ client: writeless, ownPod: { addresses: [], resolvers: ['10.96.0.10'] } }).ensure(target)
   })
 
-  test("under the roles of an earlier release a member goes on, and its guest's policy follows with the roles", async () => {
+  test("a right that the roles lack is named, and the guest's policy follows with the roles", async () => {
     const target = member('limited')
     await open().ensure(target)
     await outdate(target)
     const refuse = () => Promise.reject(new KubeError('Forbidden', 'forbidden'))
+    const get: KubeClient['get'] = (type, ref) =>
+      type.kind === 'Service' && ref.name === API.name ? refuse() : host.get(type, ref)
+    expect(await open({ client: { ...host, get } }).ensure(target)).toMatchObject({
+      reason: 'HostRefused',
+      message: expect.stringContaining('deploy/rbac/vkobe.yaml'),
+    })
     const client: KubeClient = {
       ...host,
-      get: (type, ref) => (type.kind === 'Service' && ref.name === API.name ? refuse() : host.get(type, ref)),
       patch: (type, ref, ...rest) => (ref.namespace === namespace ? host.patch(type, ref, ...rest) : refuse()),
     }
     const isMended = async () =>

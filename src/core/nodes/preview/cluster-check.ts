@@ -122,9 +122,7 @@ export function checkCluster(observed: Observed, now: number, selector?: NodeSel
     addOns: allGaps.filter(({ workload }) => addOns.has(workload)),
     accepted: [],
     jobs: jobs.filter((job) => !bare.has(job)).map((job) => ({ job, fix: JOB_FIX })),
-    unreadable: scheduling.unreadable.flatMap(({ resource, forbidden }) =>
-      forbidden && OPTIONAL_KINDS.has(resource) ? [] : resource,
-    ),
+    unreadable: scheduling.unreadable.map(({ resource }) => resource),
     notChecked: [
       ...otherGroups(observed),
       ...notChecked(scheduling, batches, unjudged),
@@ -180,18 +178,6 @@ export function acceptFindings(
   const unmatched = names.filter((name) => ![...accepted].some((subject) => matches(subject, name)))
   return { ...check, ...left, accepted: [...accepted], unmatched }
 }
-
-/**
- * The resources whose listing may be forbidden without failing the check. The ClusterRole that release 0.4 documents
- * lacks them, and pipelines that use it must keep passing. `notChecked` still names them.
- */
-const OPTIONAL_KINDS: ReadonlySet<string> = new Set([
-  'limitranges',
-  'priorityclasses',
-  'resourcequotas',
-  'runtimeclasses',
-  'serviceaccounts',
-])
 
 const NOT_READY = {
   reason: 'NotReady',
