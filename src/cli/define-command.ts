@@ -181,8 +181,8 @@ export function durationOption(input: CommandInput, name: StringOptionName): num
 }
 
 /**
- * Returns a duration option as text that has only whole hours, minutes and seconds, because older servers do not accept
- * forms such as `1.5h` or `1d`.
+ * Returns a duration option as text that has only whole hours, minutes and seconds, because the published Kobe does not
+ * accept forms such as `1.5h` or `1d`.
  */
 export function durationText(input: CommandInput, name: StringOptionName): string | undefined {
   const ms = durationOption(input, name)

@@ -51,8 +51,8 @@ export function describeStages(steps: readonly TimedStep[], titles: Readonly<Rec
 }
 
 /**
- * Returns what a node is waiting for, or undefined if its drain is proceeding normally. An older server sends no
- * `cause`, so its `waitingFor` text is returned instead.
+ * Returns what a node is waiting for, or undefined if its drain is proceeding normally. A wait that has no
+ * `cause` is described by its `waitingFor` text.
  */
 export function obstacleOf({ cause, waitingFor }: Node): string | undefined {
   return cause && isRoutine(cause) ? undefined : (cause?.message ?? (waitingFor || undefined))

@@ -6,7 +6,7 @@ import { since } from '../terminal/live/elapsed.ts'
 import { printGaps } from '../terminal/live/gap-table.ts'
 import { plainText, textColumns } from '../terminal/live/line.ts'
 import { NodeTurn } from '../terminal/live/node-turn.ts'
-import { leftText, shownNodes, shownPhase } from '../terminal/live/operation-view.ts'
+import { leftText, shownPhase } from '../terminal/live/operation-view.ts'
 import { renderOperation } from '../terminal/live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
@@ -18,7 +18,7 @@ export function printOperation(
 ): void {
   const size = { rows: Number.POSITIVE_INFINITY, columns: textColumns(format) }
   const isWide = format === 'wide'
-  const turns = shownNodes(operation).map((node) => new NodeTurn(node, '', { isWide }, Date.now()))
+  const turns = operation.nodes.map((node) => new NodeTurn(node, '', { isWide }, Date.now()))
   for (const line of renderOperation({ operation, turns, isWide, subject }, Date.now(), size)) {
     output.line(terminal === undefined ? plainText(line) : line)
   }

@@ -43,9 +43,9 @@ test('a plan whose nodes are all left out is not called nothing to do', () => {
 test("one node's reason is not shown for its whole group", () => {
   const message = 'it is annotated do-not-disrupt'
   const groups = [{ name: 'workers', type: 'worker' as const, nodes: 5, outOfDate: 1, skipped: message }]
-  expect(printed(printPlan, { groups, leftOut: [{ node: 'n1', reason: 'DoNotDisrupt', message }] })).not.toContain(
-    'all of',
-  )
+  expect(
+    printed(printPlan, { groups, leftOut: [{ node: 'n1', group: 'workers', reason: 'DoNotDisrupt', message }] }),
+  ).not.toContain('all of')
   expect(printed(printPlan, { groups })).toContain('all of workers')
 })
 

@@ -192,10 +192,9 @@ function printFindings(context: CommandContext, { batches }: RolloutPlan): void 
 
 function printLeftOut(context: CommandContext, { leftOut, groups }: RolloutPlan): void {
   // A skipped group gets its own row only if none of its nodes is listed as left out, because the group's reason may
-  // apply to that one node alone. Older servers do not name a node's group, so the messages are compared instead.
+  // apply to that one node alone.
   const isOfGroup = (name: string, why: string | undefined): why is string =>
-    why !== undefined &&
-    !leftOut.some(({ group, message }) => (group === undefined ? why.includes(message) : group === name))
+    why !== undefined && !leftOut.some(({ group }) => group === name)
   const rows = [
     ...leftOut.map(({ node, reason, message }) => [node, reason, message]),
     ...groups.flatMap(({ name, skipped }) =>

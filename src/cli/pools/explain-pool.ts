@@ -11,7 +11,7 @@ import {
   periodMs,
   usageFigures,
 } from '../../client/describe-usage.ts'
-import { isNotFound, KobeError } from '../../client/errors.ts'
+import { KobeError } from '../../client/errors.ts'
 import type { CommandContext } from '../define-command.ts'
 import { clockTime } from '../terminal/live/elapsed.ts'
 import type { Output } from '../terminal/output.ts'
@@ -31,11 +31,11 @@ export async function explainPool(context: CommandContext, name: string): Promis
   const { output, call } = context
   const pool = await call('explainPool', { params: { name } })
   // A failure to read the usage does not fail the command. The explanation comes from the operator's caches, and is
-  // needed most when the host does not answer. An older server has no usage route and answers 404.
+  // needed most when the host does not answer.
   const usage = await call('getPoolUsage', { params: { name } }, { maxRetries: 0, timeoutMs: 10_000 }).catch(
     (error: unknown) => {
       if (!(error instanceof KobeError)) throw error
-      if (!isNotFound(error)) output.note(`kobe: the pool's usage could not be read: ${error.message}`)
+      output.note(`kobe: the pool's usage could not be read: ${error.message}`)
       return undefined
     },
   )

@@ -73,14 +73,13 @@ async function examine(context: CommandContext, input: CommandInput): Promise<Re
 
 function withoutOperator(error: KobeError): Report {
   const { message, why, fix, exitCode } = userErrorOf(error)
-  const isOlder = error.reason === 'route_not_found'
-  const said = isOlder ? 'this operator is older than `kobe doctor`' : [message, why].filter(Boolean).join(': ')
+  const said = [message, why].filter(Boolean).join(': ')
   const outside =
     "run `kobe doctor --kubeconfig FILE` with an administrator's kubeconfig of the cluster that Kobe runs in"
   const result = exitCode === EXIT.unavailable ? 'error' : 'unchecked'
   const rest = 'rights, CRDs, certificates, pools and clusters were not checked'
   const findings: Finding[] = [
-    { check: 'operator', subject: 'API', result, message: said, fix: (isOlder ? 'upgrade it' : fix) ?? outside },
+    { check: 'operator', subject: 'API', result, message: said, fix: fix ?? outside },
     { check: 'operator', subject: 'all other checks', result: 'unchecked', message: rest, fix: outside },
   ]
   return { findings, exitCode }

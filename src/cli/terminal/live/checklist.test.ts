@@ -90,7 +90,7 @@ test('-o wide has the internal steps and reasons', () => {
   expect(lines.at(-1)).toContain('(Draining, BudgetExhausted)')
 })
 
-test("an older server's text is shown as it comes", () => {
+test('the text of a wait without a cause is shown as it comes', () => {
   const push = startLog()
   const text = '1 of 2 pods still to go after 1 s: BudgetExhausted: default/web-1'
   expect([0, 3].flatMap((at) => push(operation(0, [node('a', 'Draining', text)]), at))).toContain(
@@ -99,14 +99,16 @@ test("an older server's text is shown as it comes", () => {
 })
 
 test.each([
-  'frozen: no capacity',
-  'paused: c1 is not Ready',
-  'waiting: check web fails',
-  'waiting for long jobs: train',
-])('logs once why nothing moves: %s', (message) => {
+  ['frozen', 'Frozen', 'no capacity'],
+  ['paused', 'Paused', 'c1 is not Ready'],
+  ['waiting', 'Waiting', 'check web fails'],
+  ['waiting for long jobs', 'WaitingForJobs', 'train'],
+] as const)('logs once why nothing moves: %s', (title, kind, cause) => {
+  const message = `${title}: ${cause}`
+  const hold = { kind, cause, since: '2026-01-02T10:00:00Z' }
   const push = startLog()
   push(operation(0, []), 0)
-  expect([1, 5, 30].flatMap((at) => push(operation(0, [], { message }), at))).toEqual([`demo: ${message}`])
+  expect([1, 5, 30].flatMap((at) => push(operation(0, [], { message, hold }), at))).toEqual([`demo: ${message}`])
 })
 
 test.each([
@@ -134,7 +136,8 @@ test('a warning is printed unless the status has its reason, also without a furt
   const presenter = createPresenter(context as never, { footer: '' })
   presenter.note({ level: 'Warning', reason: 'NoRoom', message: 'other words' })
   presenter.note({ level: 'Warning', reason: 'CordonLost', message: 'somebody uncordoned a' })
-  presenter.operation(operation(0, [], { reason: 'NoRoom', message: 'waiting: no room' }) as never)
+  const hold = { kind: 'Waiting', cause: 'no room', since: '2026-01-02T10:00:00Z' } as const
+  presenter.operation(operation(0, [], { reason: 'NoRoom', message: 'waiting: no room', hold }) as never)
   vi.advanceTimersByTime(10_000)
   expect(lines.slice(1)).toEqual(['somebody uncordoned a', 'demo: waiting: no room'])
   await presenter.done(undefined)

@@ -10,7 +10,7 @@ import { ACTIVITIES } from '../../../client/node-steps.ts'
 import type { Tone } from './line.ts'
 import { BRIEF_MS, NodeTurn, type TurnWords } from './node-turn.ts'
 import type { OperationNodeView, OperationView } from './operation-view.ts'
-import { holdKind, isInFlight, leftText, phaseText, progressText, shownNodes } from './operation-view.ts'
+import { isInFlight, leftText, phaseText, progressText } from './operation-view.ts'
 
 export interface Entry {
   readonly label: string
@@ -69,7 +69,7 @@ export class Checklist {
     const nodes = [
       ...done,
       ...(left ? [about(left)] : []),
-      ...shownNodes(operation).flatMap((node) => this.#nodeLines(operation, node, now)),
+      ...operation.nodes.flatMap((node) => this.#nodeLines(operation, node, now)),
     ]
     if (this.#last === undefined) this.#changedAt = now
     this.#last = operation
@@ -87,7 +87,7 @@ export class Checklist {
   }
 
   #holdLines(operation: OperationView, now: number): string[] {
-    const kind = holdKind(operation)
+    const kind = operation.hold?.kind
     const key = `${kind} ${operation.reason}`
     if (this.#hold?.key !== key) this.#hold = { key, since: now }
     if (kind === undefined || (kind === 'Waiting' && now - this.#hold.since < BRIEF_MS)) return []
@@ -149,7 +149,7 @@ export class Checklist {
    */
   #doneLines(operation: OperationView, now: number): Entry[] {
     const { phase, progress: { done = 0 } = {} } = operation
-    const shown = new Set(shownNodes(operation).map(({ name }) => name))
+    const shown = new Set(operation.nodes.map(({ name }) => name))
     for (const turn of this.turns.filter(({ node }) => !shown.has(node.name) && isInFlight(node))) {
       turn.see(turn.node, now)
       this.#turns.delete(turn.node.name)

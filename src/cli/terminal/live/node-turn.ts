@@ -4,7 +4,7 @@ import { plural } from '../../../base/plural.ts'
 import { elapsed } from '../../../base/short-duration.ts'
 import { ACTIVITIES, describeStages, obstacleOf } from '../../../client/node-steps.ts'
 import type { OperationNodeView, OperationView } from './operation-view.ts'
-import { holdKind, isInFlight } from './operation-view.ts'
+import { isInFlight } from './operation-view.ts'
 
 /** The settings for describing a node's progress that do not come from the server's status. */
 export interface TurnWords {
@@ -82,7 +82,7 @@ export class NodeTurn {
       return isExplained || !waitingFor ? this.activity : `${this.activity}: ${waitingFor}`
     }
     const { obstacle } = this
-    if (obstacle && holdKind(operation) && !cause) return 'waiting'
+    if (obstacle && operation.hold && !cause) return 'waiting'
     if (obstacle) return `waiting: ${obstacle}${this.#codes()}`
     return podsLeft ? `${this.activity}: ${this.#podsLeft(podsLeft)}` : this.activity
   }

@@ -1,7 +1,6 @@
 /** Defines the fields of a node operation that the live view uses, and the phrases that it derives from them. */
 
 import { withoutCodes } from '../../../api/causes.ts'
-import { type RemedySubject, remedyText } from '../../../api/remedy.ts'
 import { elapsed } from '../../../base/short-duration.ts'
 import type { Answer } from '../../../client/api.ts'
 import { isBlocked } from '../../../client/node-steps.ts'
@@ -35,14 +34,6 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
 /** Returns true if a listed node is still being worked on. Nodes that failed or were skipped also stay in the operation's list. */
 export const isInFlight = ({ step }: { readonly step: string }): boolean => step !== 'Failed' && step !== 'Skipped'
 
-/**
- * Returns the nodes to display. An operation that succeeded or was cancelled keeps its last batch in its status, so
- * only its failed and skipped nodes are shown.
- */
-export function shownNodes({ phase, nodes }: Pick<OperationView, 'phase' | 'nodes'>): readonly OperationNodeView[] {
-  return phase === 'Succeeded' || phase === 'Cancelled' ? nodes.filter((node) => !isInFlight(node)) : nodes
-}
-
 /** Returns text such as `3/8 done, 2 in progress, 1 failed`, or an empty string if the operation has no nodes yet. */
 export function progressText({ progress }: Pick<OperationView, 'progress'>): string {
   if (progress === undefined || progress.total === 0) return ''
@@ -73,10 +64,6 @@ export function leftText(operation: OperationView, now: number): string | undefi
 export const shownPhase = ({ phase, refused }: Pick<OperationView, 'phase' | 'refused'>): string =>
   refused ? 'Refused' : phase
 
-/** Returns what to do about a failure or a freeze. Servers up to version 0.6 send no `remedy`, so it is derived here for them. */
-export const nextStep = (operation: RemedySubject & Pick<OperationView, 'remedy'>): string | undefined =>
-  operation.remedy ?? remedyText(operation)
-
 /** Returns the operation's message without reason codes. With `-o wide`, the codes are kept. */
 export const plainMessage = ({ message = '' }: Partial<OperationView>, isWide = false): string =>
   isWide ? message : withoutCodes(message)
@@ -99,31 +86,15 @@ export function phaseText({ phase, refused, progress }: Pick<OperationView, 'pha
  * not be printed as well.
  */
 export function reasonsShown(operation: OperationView): string[] {
-  const { reason, ended, nodes, result } = operation
+  const { reason, ended, hold, nodes, result } = operation
   return [
-    ended || holdKind(operation) ? reason : undefined,
+    ended || hold ? reason : undefined,
     ...nodes.map(({ step, cause }) => (step === 'Skipped' ? 'DrainSkipped' : cause?.reason)),
     ...(result?.leftOut ?? []).map((node) => node.reason),
-    holdKind(operation) === 'Frozen' ? 'Frozen' : undefined,
+    hold?.kind === 'Frozen' ? 'Frozen' : undefined,
     ended ? 'Interruption' : undefined,
   ].filter((one) => one !== undefined)
 }
-
-type HoldKind = NonNullable<OperationView['hold']>['kind']
-
-/**
- * Maps the start of an operation's message to the kind of its wait. Servers up to version 0.4 send no `hold.kind`, so
- * the message is the only source.
- */
-const PREFIXES: readonly (readonly [string, HoldKind])[] = [
-  ['paused', 'Paused'],
-  ['frozen', 'Frozen'],
-  ['waiting:', 'Waiting'],
-  ['waiting for long jobs', 'WaitingForJobs'],
-]
-
-export const holdKind = ({ hold, message }: Partial<OperationView> = {}): HoldKind | undefined =>
-  hold?.kind ?? PREFIXES.find(([prefix]) => message?.startsWith(prefix))?.[1]
 
 /** Returns true if the message of an ended operation says more than how many nodes it changed. */
 export const hasRemarks = ({ result, message = '' }: OperationView): boolean =>

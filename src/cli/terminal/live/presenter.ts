@@ -9,7 +9,7 @@ import type { CommandContext } from '../../define-command.ts'
 import { Checklist, type Entry } from './checklist.ts'
 import { clockTime } from './elapsed.ts'
 import type { TurnWords } from './node-turn.ts'
-import { holdKind, isInFlight, reasonsShown } from './operation-view.ts'
+import { isInFlight, reasonsShown } from './operation-view.ts'
 import { renderOperation } from './render-operation.ts'
 
 interface Presenter {
@@ -95,7 +95,7 @@ function createWarnings(forecast: readonly OperationNote[]) {
  * would otherwise be told to unfreeze an operation that is running.
  */
 const isLiftedFreeze = ({ message }: OperationNote, operation: OperationView | undefined): boolean =>
-  holdKind({ message }) === 'Frozen' && operation !== undefined && operation.phase !== 'Frozen'
+  message.startsWith('frozen') && operation !== undefined && operation.phase !== 'Frozen'
 
 function textPresenter(
   { output, format, terminal }: CommandContext,
@@ -167,7 +167,7 @@ function newDeletions({ forcedPods = [] }: OperationView, told: Set<string>): En
 }
 
 function waitLines(operation: OperationView, { turns }: Checklist): Entry[] {
-  if (holdKind(operation)) return [{ label: '', text: operation.message ?? '', tone: 'busy' }]
+  if (operation.hold) return [{ label: '', text: operation.message ?? '', tone: 'busy' }]
   return turns
     .filter(({ obstacle }) => obstacle)
     .map((turn) => ({ label: turn.label, text: turn.describe(operation), tone: 'busy' }))

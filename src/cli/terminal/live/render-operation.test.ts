@@ -46,7 +46,9 @@ test('the screen has a line for each node in progress, and then the counts and t
 })
 
 test('what a server sends cannot steer the terminal', () => {
-  expect(lines({ message: 'paused: \u001b[2Jgone\nnext\u009b1A' })).toContain('paused: [2Jgone next 1A')
+  const cause = '\u001b[2Jgone\nnext\u009b1A'
+  const hold = { kind: 'Paused', cause, since: ago(1) } as const
+  expect(lines({ message: `paused: ${cause}`, hold })).toContain('paused: [2Jgone next 1A')
 })
 
 test.each([3, 5, 8, 24])('50 nodes fit into %i rows', (rows) => {
@@ -62,7 +64,8 @@ test('a blocked operation has no estimate, and gives a shared cause once', () =>
 
 test('a long cause of a freeze leaves room for the next command', () => {
   const hold = { kind: 'Frozen', cause: 'a budget allows no eviction; '.repeat(100), since: ago(1) } as const
-  const shown = lines({ phase: 'Frozen', hold, nodes: [] }, { rows: 24, columns: 80 })
+  const remedy = 'fix the cause, then run `kobe node unfreeze demo`'
+  const shown = lines({ phase: 'Frozen', hold, remedy, nodes: [] }, { rows: 24, columns: 80 })
   expect([shown[0], shown.at(-1)]).toEqual([
     'demo: Rollout demo-x1 is frozen',
     expect.stringContaining('`kobe node unfreeze demo`'),

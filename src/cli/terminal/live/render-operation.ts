@@ -5,16 +5,7 @@ import { outageText } from '../../../client/describe-outages.ts'
 import { since } from './elapsed.ts'
 import { folded, type Line, piece, type Tone, wrapped } from './line.ts'
 import type { NodeTurn } from './node-turn.ts'
-import {
-  holdKind,
-  isInFlight,
-  leftText,
-  nextStep,
-  type OperationView,
-  phaseText,
-  plainMessage,
-  progressText,
-} from './operation-view.ts'
+import { isInFlight, leftText, type OperationView, phaseText, plainMessage, progressText } from './operation-view.ts'
 import type { ScreenSize } from './screen.ts'
 
 interface ScreenView {
@@ -64,15 +55,14 @@ function headline({ operation, subject }: ScreenView, now: number, columns: numb
 function outageLines({ operation, turns }: ScreenView, columns: number): Line[] {
   const isDown = operation.gaps?.items?.some(({ ongoing }) => ongoing)
   const outage =
-    (isDown || nextStep(operation) || holdKind(operation) || turns.some(({ obstacle }) => obstacle)) &&
-    outageText(operation)
+    (isDown || operation.remedy || operation.hold || turns.some(({ obstacle }) => obstacle)) && outageText(operation)
   return wrapped('', outage ? `${outage}.` : '', columns, isDown ? 'bad' : 'plain')
 }
 
 function causeLines({ operation, turns, isWide }: ScreenView, { rows, columns }: ScreenSize): Line[] {
   const { hold } = operation
   const message = plainMessage(operation, isWide)
-  const next = nextStep(operation)
+  const next = operation.remedy
   // The cause is limited to this many lines, so that a long one does not push the suggested command off the screen.
   const most = Math.max(1, rows - 10)
   if (next !== undefined)
@@ -80,7 +70,7 @@ function causeLines({ operation, turns, isWide }: ScreenView, { rows, columns }:
       ...wrapped('Cause  ', hold?.cause ?? message, columns, 'busy').slice(0, most),
       ...wrapped('Next   ', next, columns, 'strong'),
     ]
-  const isHeld = holdKind(operation) !== undefined
+  const isHeld = operation.hold !== undefined
   // The operation's message is hidden while a batch simply runs, because it only counts the steps that the nodes' own lines show.
   const isRepeated = !isHeld && turns.length > 0 && turns.every(({ node }) => isInFlight(node))
   return wrapped('', isRepeated ? '' : message, columns, isHeld ? 'busy' : 'plain').slice(0, most)

@@ -10,7 +10,7 @@ import type { CommandContext } from '../../define-command.ts'
 import { interruptCode } from '../../interrupt.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
 import { printGaps } from './gap-table.ts'
-import { hasRemarks, nextStep, phaseText } from './operation-view.ts'
+import { hasRemarks, phaseText } from './operation-view.ts'
 import { createPresenter } from './presenter.ts'
 
 export interface Watched {
@@ -64,7 +64,7 @@ function frozenError(operation: OperationView): UserError {
   const { type, name, cluster, message, hold } = operation
   return new UserError(`${type} ${name} of ${cluster} is frozen`, {
     why: hold?.cause ?? message,
-    fix: [nextStep(operation), `\`kobe node cancel ${cluster}\` ends it`].filter(Boolean).join('; '),
+    fix: [operation.remedy, `\`kobe node cancel ${cluster}\` ends it`].filter(Boolean).join('; '),
     exitCode: EXIT.stalled,
   })
 }
@@ -143,18 +143,18 @@ const howToResume = (operation: OperationView): string | undefined =>
     : undefined
 
 function failureOf(context: CommandContext, operation: OperationView): UserError {
-  const { phase, type, name, cluster, refused, lastError } = operation
+  const { phase, type, name, cluster, refused, remedy, lastError } = operation
   const message = causeText(context, operation)
   if (phase === 'Failed') {
     return new UserError(`${type} ${name} of ${cluster} ${refused ? phaseText(operation) : 'failed'}`, {
       why: operation.result ? message : (lastError ?? message),
-      fix: refused ? nextStep(operation) : `${nextStep(operation)}. \`kobe node explain ${name}\` says more`,
+      fix: refused ? remedy : [remedy, `\`kobe node explain ${name}\` says more`].filter(Boolean).join('. '),
       exitCode: EXIT.operationFailed,
     })
   }
   return new UserError(`${type} ${name} of ${cluster} ${phaseText(operation)}`, {
     why: message,
-    fix: nextStep(operation) ?? howToResume(operation),
+    fix: remedy ?? howToResume(operation),
     exitCode: EXIT.operationCancelled,
   })
 }

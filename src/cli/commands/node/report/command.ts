@@ -1,8 +1,6 @@
-import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { defineCommand } from '../../../define-command.ts'
 import { OPERATION_ARGUMENT } from '../../../nodes/cluster-argument.ts'
 import { findOperation } from '../../../nodes/find-operation.ts'
-import { nextStep } from '../../../terminal/live/operation-view.ts'
 import { markdownReport } from './markdown-report.ts'
 import type { RunReport } from './run-report.ts'
 import { readKeptReport } from './run-report.ts'
@@ -22,8 +20,7 @@ export const reportCommand = defineCommand({
     const { output, call } = context
     const fromServer = async (): Promise<RunReport> => {
       const { name } = await findOperation(context, asked, { orLast: true })
-      const report = await call('getOperationReport', { params: { name } })
-      return { ...report, operation: omitUndefined({ ...report.operation, remedy: nextStep(report.operation) }) }
+      return await call('getOperationReport', { params: { name } })
     }
     await output.result(readKeptReport(context, asked) ?? (await fromServer()), (report) =>
       output.file(markdownReport(report)),
