@@ -11,7 +11,7 @@ import { needs } from '../../support/needs.ts'
 import { kubectl, NODE, ok, until } from '../../support/run.ts'
 
 test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST)(
-  'a fallback that a5922175 uses goes on, can be undone, and serves its client',
+  'a fallback that a5922175 uses goes on, and can be undone',
   { timeout: 400_000 },
   async () => {
     const release = openBaseline('a5922175')
@@ -58,10 +58,14 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST)(
     })
     expect([before.length, await ready()]).toEqual([1, before])
     // Two of them find no free member in a Stalled pool.
-    expect(await Promise.all([1, 2, 3].map(() => old('with-lease', 'ci', '--', ...JOB)))).toEqual(['1', '1', '1'])
-    expect(await old('explain', 'pool', 'ci')).toContain('spec.addons[shop].manifest')
+    expect(await Promise.all([1, 2, 3].map(() => kobe.cliOk('with-lease', 'ci', '--', ...JOB)))).toEqual([
+      '1',
+      '1',
+      '1',
+    ])
+    expect(await kobe.cliOk('explain', 'pool', 'ci')).toContain('spec.addons[shop].manifest')
 
     await kobe.cliOk('pool', 'undo', 'ci', '--wait')
-    expect(await old('with-lease', 'ci', '--fresh', '--', ...JOB)).toBe('1')
+    expect(await kobe.cliOk('with-lease', 'ci', '--fresh', '--', ...JOB)).toBe('1')
   },
 )

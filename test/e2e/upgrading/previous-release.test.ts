@@ -8,13 +8,16 @@ import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { createTestKobe, ON_REAL_HOST } from '../../support/harness/kobe.ts'
 import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
-import { eventually, kubectl, NODE, ok, start } from '../../support/run.ts'
+import { eventually, kubectl, NODE, ok, ROOT, start } from '../../support/run.ts'
 import { commandsUnder } from '../install/support.ts'
+
+/** The last release, whose client must work with this server. The clients of earlier ones need not. */
+const PREVIOUS = 'ef1aad8a'
 
 const RELEASES = [
   { commit: '2a887e5', simulates: false, initialObjects: '' },
   { commit: '3a7d871', simulates: true, initialObjects: '' },
-  ...['c80f35c0', '46461230', '66ec31b0', 'a5922175', 'de236b8d', '86295422', 'ef1aad8a'].map((commit) => ({
+  ...['c80f35c0', '46461230', '66ec31b0', 'a5922175', 'de236b8d', '86295422', PREVIOUS].map((commit) => ({
     commit,
     simulates: true,
     initialObjects: 'node/simulated-1\nstorageclass.storage.k8s.io/standard\nendpoints/kubernetes\n',
@@ -48,13 +51,13 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
       async () => old.child.exitCode !== null || old.output().includes('Kobe is ready'),
     )
     expect(old.output()).toContain('Kobe is ready')
-    const leaseWithOldCli = async () => {
+    const leaseWith = async (cli: string) => {
       const lease = JSON.parse(
-        await ok(NODE, [main, 'lease', 'ci-small', '--idle-timeout', '1h', '-o', 'json'], options),
+        await ok(NODE, [cli, 'lease', 'ci-small', '--idle-timeout', '1h', '-o', 'json'], options),
       )
       return { id: lease.id, guest: (...args: string[]) => kubectl(lease.kubeconfigPath, args, options) }
     }
-    const { id, guest } = await leaseWithOldCli()
+    const { id, guest } = await leaseWith(main)
     await guest('create', 'configmap', 'work', '--from-literal=by=old')
     const hostKubeconfig = join(kobe.dir, 'old-host.kubeconfig')
     copyFileSync(kobe.hostKubeconfig, hostKubeconfig)
@@ -97,12 +100,13 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     expect((await pool()).spec.backend.embedded?.workloads).toBe(simulates ? undefined : 'none')
 
     await kobe.cliOk('release', id)
-    const idle = await leaseWithOldCli()
+    const client = commit === PREVIOUS ? main : join(ROOT, 'bin', 'kobe.js')
+    const idle = await leaseWith(client)
     expect(await isSimulated(idle.guest)).toBe(simulates)
     if (simulates) return
 
     await shellOk(kobe, commandsUnder('../reference/upgrade-steps.md', 'From the first release'))
     await members()
-    expect(await isSimulated((await leaseWithOldCli()).guest)).toBe(true)
+    expect(await isSimulated((await leaseWith(client)).guest)).toBe(true)
   },
 )

@@ -1,4 +1,4 @@
-/** The operator is upgraded in the middle of a drain, and nobody applies the new roles. */
+/** The operator is upgraded in the middle of a drain. The roles of the last release are enough, and earlier ones are replaced. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,6 +12,8 @@ import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts
 import { needs } from '../../support/needs.ts'
 import { kubectl, NODE, ROOT } from '../../support/run.ts'
 import { startOperatorOf } from './operator.ts'
+
+const PREVIOUS = 'ef1aad8a'
 
 async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
   const release = cleanup.adopt(openBaseline(commit), (it) => it.remove())
@@ -36,6 +38,8 @@ async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
 }
 
 test.runIf(needs('kubectl', 'git-history')).each([
+  ['Replace', PREVIOUS],
+  ['Restart', PREVIOUS],
   ['Replace', '86295422'],
   ['Restart', '86295422'],
   ['Restart', 'de236b8d'],
@@ -43,43 +47,41 @@ test.runIf(needs('kubectl', 'git-history')).each([
   ['Restart', '66ec31b0'],
   ['Restart', '46461230'],
   ['Replace', 'c80f35c0'],
-] as const)(
-  "a rollout with strategy %s that %s began finishes, with that release's roles",
-  async (strategy, commit) => {
-    await using cleanup = new AsyncDisposableStack()
-    const { world, admin, startOperator, stopRelease } = await installRelease(cleanup, commit)
-    await world.settled()
-    // These roles do not allow starting a pod first, so the last worker needs the ordinary drain.
-    await admin('cordon worker-1 worker-2')
-    await admin('create deployment single --image single')
-    await world.until('it runs on worker-3', async () => (await podOf(world, 'single'))?.spec?.nodeName === 'worker-3')
-    await admin('annotate deployment single kobe.kunobi.ninja/start-first=true')
-    await admin('uncordon worker-1 worker-2')
-    const finishDrain = await holdDrain(world, 'lingers', 'worker-2')
-    const allowed = { workers: 1, control: 0, pods: { web: 5, api: 2, db: 2 } }
-    const invariants = cleanup.adopt(await startNodeInvariants(world.client, allowed, NAMESPACE), (it) => it.stop())
+] as const)('a rollout with strategy %s that %s began finishes', async (strategy, commit) => {
+  await using cleanup = new AsyncDisposableStack()
+  const { world, admin, startOperator, stopRelease } = await installRelease(cleanup, commit)
+  await world.settled()
+  // These roles do not allow starting a pod first, so the last worker needs the ordinary drain.
+  await admin('cordon worker-1 worker-2')
+  await admin('create deployment single --image single')
+  await world.until('it runs on worker-3', async () => (await podOf(world, 'single'))?.spec?.nodeName === 'worker-3')
+  await admin('annotate deployment single kobe.kunobi.ninja/start-first=true')
+  await admin('uncordon worker-1 worker-2')
+  const finishDrain = await holdDrain(world, 'lingers', 'worker-2')
+  const allowed = { workers: 1, control: 0, pods: { web: 5, api: 2, db: 2 } }
+  const invariants = cleanup.adopt(await startNodeInvariants(world.client, allowed, NAMESPACE), (it) => it.stop())
 
-    await world.want('workers', { offering: 'large' })
-    await world.begin('resize', { strategy, maxUnavailable: 1 })
-    await world.until('worker-2 is draining', async () => (await podOf(world, 'lingers'))?.metadata.deletionTimestamp)
-    await world.until('worker-1 is counted', async () => (await world.operation('resize')).status?.counts?.done === 1)
-    await stopRelease()
+  await world.want('workers', { offering: 'large' })
+  await world.begin('resize', { strategy, maxUnavailable: 1 })
+  await world.until('worker-2 is draining', async () => (await podOf(world, 'lingers'))?.metadata.deletionTimestamp)
+  await world.until('worker-1 is counted', async () => (await world.operation('resize')).status?.counts?.done === 1)
+  await stopRelease()
+  if (commit !== PREVIOUS) await admin(`replace -f ${ROOT}/deploy/rbac/operator.yaml -f ${ROOT}/deploy/rbac/nodes.yaml`)
 
-    startOperator(ROOT)
-    await finishDrain()
-    expect((await world.ended('resize')).status).toMatchObject({ phase: 'Succeeded', counts: { total: 3, done: 3 } })
-    const groups = [{ name: 'control' }, { name: 'workers', nodes: 3, ready: 3, outOfDate: 0 }]
-    await expect.poll(world.cluster).toMatchObject({ status: { state: 'Running', groups } })
-    const marked = async () =>
-      (await world.nodes()).filter(
-        ({ metadata, spec }) => metadata.name !== 'control-1' && (spec?.unschedulable || spec?.taints?.length),
-      )
-    await expect.poll(marked).toEqual([])
-    expect(invariants.violations).toEqual([])
-  },
-)
+  startOperator(ROOT)
+  await finishDrain()
+  expect((await world.ended('resize')).status).toMatchObject({ phase: 'Succeeded', counts: { total: 3, done: 3 } })
+  const groups = [{ name: 'control' }, { name: 'workers', nodes: 3, ready: 3, outOfDate: 0 }]
+  await expect.poll(world.cluster).toMatchObject({ status: { state: 'Running', groups } })
+  const marked = async () =>
+    (await world.nodes()).filter(
+      ({ metadata, spec }) => metadata.name !== 'control-1' && (spec?.unschedulable || spec?.taints?.length),
+    )
+  await expect.poll(marked).toEqual([])
+  expect(invariants.violations).toEqual([])
+})
 
-test.runIf(needs('git-history')).each(['86295422', 'de236b8d', 'a5922175'])(
+test.runIf(needs('git-history')).each([PREVIOUS, '86295422', 'de236b8d', 'a5922175'])(
   'a run of `kobe node maintain` that %s began can be resumed',
   async (commit) => {
     await using cleanup = new AsyncDisposableStack()
