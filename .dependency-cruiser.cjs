@@ -35,6 +35,7 @@ const neverReaches = (name, comment, from, to) => ({
 /** The files directly in src/: the entry point, the environment and the version. */
 const TOP = '^src/[^/]+$'
 const EMBEDDED = '^src/embedded-kubernetes/'
+const FIRST_STORAGE_FILE = '^src/migrations/format-1-storage-file\\.ts$'
 const CONTAINER_ENGINE = 'backends/embedded/container-engine'
 
 /** The code in cli/ that starts a server or talks to a cluster itself. A `command.ts` never does, because the help loads it. */
@@ -101,12 +102,25 @@ module.exports = {
       '^src/api/',
     ]),
     only(
+      'migrations',
+      "migrations/ turns old stored forms into today's, and is called by what reads them.",
+      '^src/migrations/',
+      ['^src/(api|core|kube)/'],
+    ),
+    only(
+      'first-storage-file',
+      'control-plane/ imports this file, and must know nothing of Kobe.',
+      FIRST_STORAGE_FILE,
+      [],
+    ),
+    only(
       'embedded-kubernetes-stands-alone',
       "Kobe's own Kubernetes knows nothing of pools, leases or node operations.",
       EMBEDDED,
       [
         '^src/(kube|net|pki|core/(dns|placement|sync))/',
         '^src/api/(?!v1alpha1/)',
+        FIRST_STORAGE_FILE,
         // A cluster of kobe/control-plane has the same simulated nodes as a member of a pool.
         '^src/backends/embedded/programs/(member-nodes|workloads-on-demand)\\.ts$',
         TOP,
@@ -116,13 +130,13 @@ module.exports = {
       'control-plane-stands-alone',
       'control-plane/ is a library of its own and knows nothing of Kobe.',
       `${EMBEDDED}control-plane/`,
-      ['^src/(pki|net|api/builtin/generated)/'],
+      ['^src/(pki|net|api/builtin/generated)/', FIRST_STORAGE_FILE],
     ),
     only(
       'controllers',
       'controllers/ see core, kube and the adapter interfaces, never a concrete adapter.',
       '^src/controllers/',
-      ['^src/api/', '^src/core/', '^src/kube/', '^src/net/', '^src/diagnostics/', '^src/(backends|providers)/[^/]+$'],
+      ['^src/(api|core|kube|net|diagnostics|migrations)/', '^src/(backends|providers)/[^/]+$'],
     ),
     only(
       'workload-controllers',
@@ -235,7 +249,7 @@ module.exports = {
       'a command knows only the HTTP API, through client/, unless SERVING_COMMANDS lists it.',
       `^src/cli/(?!${SERVING_COMMANDS})`,
       [
-        `^src/(api|cli|client|diagnostics|operator/(start|tls)|${CONTAINER_ENGINE})/`,
+        `^src/(api|cli|client|diagnostics|migrations|operator/(start|tls)|${CONTAINER_ENGINE})/`,
         `${EMBEDDED}(envtest|vkobe)/`,
         TOP,
       ],

@@ -34,6 +34,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   ],
   pools: [
     'src/{core,controllers}/pool/**',
+    'src/migrations/**',
     'src/http/{connect/**,listen.ts}',
     'deploy/chart/templates/deployment.yaml',
   ],

@@ -265,9 +265,6 @@ export const kubeconfigSecretName = (instance: string): string => `${instance}-k
 /** Returns the name of the Secret that stores the pool's template with the given digest. */
 export const templateSecretName = (pool: string, digest: string): string => `pool-${pool}-template-${digest}`
 
-/** Returns the name of the Secret in which earlier releases of Kobe, which had no revisions, stored a pool's last working template. */
-export const workingTemplateSecretName = (pool: string): string => `pool-${pool}-working-template`
-
 /** Returns the name of the Secret that holds the token for `/connect/<lease>`. */
 export const connectTokenSecretName = (lease: string): string => `${lease}-connect-token`
 

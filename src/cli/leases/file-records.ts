@@ -5,6 +5,7 @@ import { isRecord } from '../../base/is-record.ts'
 import { saveFile, withLock } from '../../client/save-file.ts'
 import { parseJson, readUserFile } from '../../client/user-file.ts'
 import type { Environment } from '../../config.ts'
+import { type LeaseArtifacts, recordsOfArtifacts } from '../../migrations/format-2-lease-artifacts.ts'
 
 export interface FileRecord {
   readonly endpoint: string
@@ -22,7 +23,7 @@ export interface FileRecord {
  */
 interface StateFile {
   readonly kubeconfigs?: readonly FileRecord[]
-  readonly lease_artifacts?: Readonly<Record<string, { readonly kubeconfig_path?: string } | null>>
+  readonly lease_artifacts?: LeaseArtifacts
 }
 
 const statePath = ({ configHome }: Environment): string => join(configHome, 'kobe', 'state.json')
@@ -37,13 +38,8 @@ function readState(path: string): StateFile {
 }
 
 export function readRecords(env: Environment): readonly FileRecord[] {
-  const { kubeconfigs = [], lease_artifacts: older } = readState(statePath(env))
-  const earlier = Object.entries(older ?? {}).flatMap(([key, artifact]) => {
-    const path = artifact?.kubeconfig_path
-    const at = key.lastIndexOf('::')
-    return typeof path === 'string' ? [{ endpoint: key.slice(0, at), id: key.slice(at + 2), path }] : []
-  })
-  return [...earlier, ...kubeconfigs]
+  const { kubeconfigs = [], lease_artifacts: artifacts } = readState(statePath(env))
+  return [...recordsOfArtifacts(artifacts), ...kubeconfigs]
 }
 
 export const isSameFile = (one: FileRecord, other: FileRecord): boolean =>

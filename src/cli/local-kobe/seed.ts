@@ -12,9 +12,9 @@ import type { ControllerCaches } from '../../controllers/deps.ts'
 import { LOCAL_ADMIN } from '../../core/access/rule.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { createIfMissing } from '../../kube/get-if-present.ts'
 import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
+import { grantNewPermissions } from '../../migrations/format-6-admin-rule.ts'
 
 export const ADMIN = LOCAL_ADMIN
 const ADMIN_SECRET = 'kobe-local-admin'
@@ -87,24 +87,11 @@ export async function ensureLocalAdmin(
       rules: [ADMIN_RULE],
     },
   })
-  await grantNewPermissions(client, namespace)
+  await grantNewPermissions(client, { name: ADMIN, namespace }, ADMIN_RULE)
   const secret = await client.get(SECRETS, { name: ADMIN_SECRET, namespace })
   caches?.secrets.record(secret)
   caches?.policies.record(await client.get(ACCESS_POLICIES, { name: ADMIN, namespace }))
   return secretText(secret, 'token') ?? ''
-}
-
-/**
- * Adds the fields of `ADMIN_RULE` that are missing from the stored admin policy, which an older version may have
- * created. Fields that are already set are left unchanged.
- */
-async function grantNewPermissions(client: KubeClient, namespace: string): Promise<void> {
-  const policy = await client.get(ACCESS_POLICIES, { name: ADMIN, namespace })
-  const [first, ...others] = policy.spec.rules
-  if (first === undefined) return
-  const rules: AccessRule[] = [{ ...ADMIN_RULE, ...first }, ...others]
-  const patch = fencedPatch(policy, { spec: { ...policy.spec, rules } })
-  if (patch !== undefined) await client.patch(ACCESS_POLICIES, { name: ADMIN, namespace }, patch)
 }
 
 /** The settings for checking simulated pods. Each sets the field of the same name in the pool's `spec.backend.embedded`. */

@@ -15,6 +15,7 @@ import { basename, join } from 'node:path'
 import { constants, gunzipSync } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
 import type { Addon } from '../../api/v1alpha1/cluster-template.ts'
+import { formerChartDigest } from '../../migrations/format-4-chart-digest.ts'
 import { parseHelmIgnore } from './helm-ignore.ts'
 
 /**
@@ -47,10 +48,7 @@ export interface LocalCharts {
   /** Returns the digest of each file, by its path within the chart. If `path` is a single file, such as an archive, its key is ''. */
   filesOf(path: string): Map<string, string>
   digestOf(path: string): string
-  /**
-   * Returns the digest under version 1 of the spec hash. That version leaves out hidden files other than `.helmignore`,
-   * and does not apply the rules in that file.
-   */
+  /** Returns the digest under version 1 of the spec hash. */
   formerDigestOf(path: string): string
 }
 
@@ -74,7 +72,7 @@ export function createLocalCharts(): LocalCharts {
   return {
     filesOf: (path) => filesOf(path, files),
     digestOf: (path) => hash('sha256', JSON.stringify([...filesOf(path, files)])),
-    formerDigestOf: (path) => formerDigestOf(path, files),
+    formerDigestOf: (path) => formerChartDigest(path, { digest: files.digest, count: createLimit(), isPrivateFolder }),
   }
 }
 
@@ -151,18 +149,4 @@ function filesOf(root: string, files: Files): Map<string, string> {
   }
   for (const name of readdirSync(root).sort()) visit(name)
   return found
-}
-
-function formerDigestOf(root: string, files: Files): string {
-  const count = createLimit()
-  const contentOf = (path: string): unknown => {
-    const stats = statSync(path)
-    count(stats)
-    if (!stats.isDirectory()) return stats.isFile() ? files.digest(path, stats) : undefined
-    return readdirSync(path)
-      .filter((name) => (!name.startsWith('.') || name === '.helmignore') && !isPrivateFolder(join(path, name)))
-      .sort()
-      .map((name) => [name, contentOf(join(path, name))])
-  }
-  return hash('sha256', JSON.stringify(contentOf(root)))
 }

@@ -6,7 +6,7 @@ import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { ownerReference } from '../../api/resource.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { Label, OPERATOR_NAME, templateSecretName, workingTemplateSecretName } from '../../api/v1alpha1/labels.ts'
+import { Label, OPERATOR_NAME, templateSecretName } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -29,6 +29,8 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { objectKey } from '../../kube/object-key.ts'
+import { digestOfWorkingTemplate, workingTemplateSecretName } from '../../migrations/format-6-working-template.ts'
+import { migratedRevisions } from '../../migrations/format-7-revision-gates.ts'
 import { BY_OWNING_POOL } from '../caches.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { localPathsOf } from './chart-digest.ts'
@@ -42,9 +44,6 @@ import {
   storedGates,
 } from './template-secret.ts'
 
-/** The placeholder digest for a template that an earlier Kobe release stored and that cannot be used to build members. */
-const UNKNOWN = 'unknown'
-
 /** Returns the template Secrets that the pool owns or may adopt, by the digest of their template. */
 function secretsOf(deps: ControllerDeps, pool: ClusterPool): Map<string, Secret> {
   const prefix = templateSecretName(pool.metadata.name, '')
@@ -53,23 +52,21 @@ function secretsOf(deps: ControllerDeps, pool: ClusterPool): Map<string, Secret>
   for (const secret of [objectKey(pool), pool.metadata.uid].flatMap((key) => cache.byIndex(BY_OWNING_POOL, key))) {
     const { name } = secret.metadata
     if (name.startsWith(prefix)) secrets.set(name.slice(prefix.length), secret)
-    else if (isOfEarlierRelease(pool, secret)) {
-      const template = build(deps, pool, secret, {})
-      secrets.set((template.state === 'usable' && template.digest) || UNKNOWN, secret)
-    }
+    else if (isInherited(pool, secret)) secrets.set(digestOfWorkingTemplate(build(deps, pool, secret, {})), secret)
   }
   return secrets
 }
 
-const isOfEarlierRelease = (pool: ClusterPool, { metadata }: Secret): boolean =>
+const isInherited = (pool: ClusterPool, { metadata }: Secret): boolean =>
   metadata.name === workingTemplateSecretName(pool.metadata.name)
 
 export function storedTemplates(deps: ControllerDeps, pool: ClusterPool): StoredTemplates {
   const secrets = secretsOf(deps, pool)
-  return {
+  const templates: StoredTemplates = {
     digests: [...secrets.keys()],
-    earlierRelease: [...secrets].find(([, secret]) => isOfEarlierRelease(pool, secret))?.[0],
+    inherited: [...secrets].find(([, secret]) => isInherited(pool, secret))?.[0],
     ownerless: [...secrets].filter(([, { metadata }]) => !metadata.ownerReferences?.length).map(([digest]) => digest),
+    revisionsOf: (status, now) => migratedRevisions(status, templates, now),
     recordOf(digest) {
       const secret = secrets.get(digest)
       return secret && decodeHistory(secret).record
@@ -83,6 +80,7 @@ export function storedTemplates(deps: ControllerDeps, pool: ClusterPool): Stored
       return secret === undefined ? unusable('its template is not stored') : build(deps, pool, secret, wanted)
     },
   }
+  return templates
 }
 
 /**

@@ -92,13 +92,12 @@ function awaitedReboot(record: RunRecord, command: CommandRecord, node: Node, no
  * user has announced reboots and set a node timeout, this is never true, so that the reboot gets the whole timeout.
  */
 export function isRebootOverdue(
-  { reboots, hasNodeTimeout, nodeTimeout }: RunOptions,
+  { reboots, hasNodeTimeout }: RunOptions,
   command: CommandRecord,
   node: Node,
   now: number,
 ): boolean {
-  // Records that were written by release 0.5 lack `hasNodeTimeout`, so a timeout other than the default also counts as set by the user.
-  if (reboots && (hasNodeTimeout || nodeTimeout !== '30m')) return false
+  if (reboots && hasNodeTimeout) return false
   const isStillUp = currentBootId(node) === command.bootId && hasReadyCondition(node)
   return command.outcome === CONNECTION_LOST && isStillUp && now >= momentOf(command.endedAt, now) + REBOOT_START_MS
 }

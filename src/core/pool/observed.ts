@@ -3,8 +3,8 @@
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
-import type { JobResult } from '../../api/v1alpha1/pool-revisions.ts'
+import type { ClusterPool, PoolStatus, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { JobResult, Revision } from '../../api/v1alpha1/pool-revisions.ts'
 import type { BackendSet } from '../instance/unmanaged.ts'
 import type { Build, StoredRecord } from './revisions/history.ts'
 import type { SpecHashInputs, TemplateParts } from './spec-hash.ts'
@@ -55,8 +55,10 @@ export type StoredTemplate = UsableTemplate | { readonly state: 'unusable'; read
 /** The stored templates of a pool's revisions. Each is decoded and hashed only when a planner asks for it. */
 export interface StoredTemplates {
   readonly digests: readonly string[]
-  /** The digest of the template that was stored by a Kobe release without revisions, if there is one. */
-  readonly earlierRelease?: string | undefined
+  /** The digest of a template that the pool stored before it had revisions, if there is one. */
+  readonly inherited?: string | undefined
+  /** Returns the revisions of a stored status in today's form. If it is absent, they are taken as they are. */
+  revisionsOf?(status: PoolStatus | undefined, now: number): Revision[]
   /** The digests of the pool's template Secrets that have no owner, as after a restore. They are also in `digests`. */
   readonly ownerless: readonly string[]
   /** Returns the part of the pool's revision history that is stored with a template. */

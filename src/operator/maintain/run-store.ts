@@ -9,6 +9,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { isKubeError, KubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
+import { withChosenNodeTimeout } from '../../migrations/format-6-run-options.ts'
 import { listNodes } from './node-marks.ts'
 import type { RunLock } from './run-lock.ts'
 
@@ -47,7 +48,12 @@ export async function readRun(client: KubeClient): Promise<StoredRun | undefined
     const entry = stored && rememberedEntry(stored, node)
     return entry ? [[node.metadata.name, entry] as const] : []
   })
-  return { object, writer, record: stored && fromStored(stored, nodes), remembered: new Map(remembered) }
+  return {
+    object,
+    writer,
+    record: stored && fromStored(withChosenNodeTimeout(stored), nodes),
+    remembered: new Map(remembered),
+  }
 }
 
 export class RunStore {

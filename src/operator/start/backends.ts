@@ -9,12 +9,12 @@ import { processEnv, readEnvironment, readWebhookAllow } from '../../config.ts'
 import { IN_CLUSTER_SERVER, inClusterServer } from '../../kube/client/in-cluster.ts'
 import type { ClosableKubeClient } from '../../kube/client/kube-client.ts'
 import { systemClock } from '../../kube/clock.ts'
+import { keepWorkloadsOff } from '../../migrations/format-1-workloads.ts'
 import { type BackendContext, createBackends } from '../catalog.ts'
 import { readHostFeatures } from '../host-features.ts'
 import { compileCacheDir } from './compile-cache.ts'
 import { readOwnPod } from './own-pod.ts'
 import { readVelero } from './velero-config.ts'
-import { keepWorkloadsOff } from './workloads-migration.ts'
 
 export interface OpenBackends {
   readonly all: readonly Backend[]

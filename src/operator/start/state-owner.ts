@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { LOCK_FILE } from '../../client/config-files.ts'
+import { isFirstServingCertificate } from '../../migrations/format-1-certificate.ts'
 
 /**
  * The file that marks a directory as Kobe's. It is empty, so that a full disk cannot truncate it, and is written first
@@ -13,7 +14,7 @@ export const MARKER = '.kobe-state'
 export const IGNORE_ALL = '# Created by Kobe\n*\n'
 
 /**
- * Reports whether Kobe created the state in this directory. Earlier releases wrote no marker file, so any one file with
+ * Reports whether Kobe created the state in this directory. The marker file may be missing, so any one file with
  * content that only Kobe writes counts too.
  */
 export function isKobeState(root: string): boolean {
@@ -28,7 +29,7 @@ export function isKobeState(root: string): boolean {
     () => isMember('host'),
     () => readdirSync(join(root, 'members')).some((name) => holds(() => isMember(join('members', name)))),
     () => /^CN=kobe( \d{4}-.*)?$/.test(new X509Certificate(text('tls', 'ca.crt')).subject),
-    () => isFromFirstRelease(new X509Certificate(text('tls', 'serving.crt'))),
+    () => isFirstServingCertificate(new X509Certificate(text('tls', 'serving.crt'))),
   ]
   return signs.some(holds)
 }
@@ -41,9 +42,6 @@ export function hasContent(path: string): boolean {
   const isEmpty = () => (statSync(path).isDirectory() ? readdirSync(path).length === 0 : statSync(path).size === 0)
   return existsSync(path) && !holds(isEmpty)
 }
-
-const isFromFirstRelease = (serving: X509Certificate): boolean =>
-  serving.issuer === 'CN=kubernetes' && serving.checkHost('localhost') !== undefined
 
 function holds(check: () => boolean): boolean {
   try {

@@ -27,9 +27,9 @@ import type { Substitute } from './serving.ts'
 
 /** Returns the pool's history with the observed template as the current revision, adding a revision if the template has changed. */
 export function advanceHistory(observed: PoolObserved, now: number): History {
-  const { pool, specHash, pinned, applied } = observed
+  const { pool, specHash, pinned, applied, templates } = observed
   const { revision, pin, pause, restart } = pool.status ?? {}
-  const revisions = withStoredGates(pool.status?.revisions ?? revisionOfEarlierRelease(observed, now), observed)
+  const revisions = templates.revisionsOf?.(pool.status, now) ?? pool.status?.revisions ?? []
   const before = omitUndefined<History>({
     revision: revision ?? revisions[0]?.number,
     revisions,
@@ -75,32 +75,6 @@ function reappliedIn(observed: PoolObserved, added: Build & Pick<Revision, 'chan
 function isUnchanged({ specHash: hash, gates }: Revision, { status }: ClusterPool, present: KnownHash): boolean {
   if (gates !== undefined && gates !== present.gates) return false
   return driftOf(omitUndefined({ hash, version: status?.specHashSources?.version }), present) !== 'drifted'
-}
-
-/**
- * Fills in the readiness gates of revisions that an earlier Kobe release wrote without them. That release did store,
- * with each template, the gates with which it first worked.
- */
-function withStoredGates(revisions: Revision[], { pool, templates }: PoolObserved): Revision[] {
-  if (pool.status?.currentGates !== undefined) return revisions
-  return revisions.map((revision) => {
-    const stored = revision.gates === undefined && revision.worked ? templates.read(revision) : undefined
-    return stored?.state === 'usable' && stored.gates !== undefined ? { ...revision, gates: stored.gates } : revision
-  })
-}
-
-/**
- * Returns the initial history of a pool that was managed by an earlier Kobe release, which had no revisions. The
- * template that was stored as the pool's fallback becomes revision 1.
- */
-function revisionOfEarlierRelease({ templates }: PoolObserved, now: number): Revision[] {
-  const template = templates.earlierRelease
-  const stored = template === undefined ? undefined : templates.read({ template })
-  if (template === undefined || stored?.state !== 'usable') return []
-  const createdAt = formatTimestamp(now)
-  return [
-    { number: 1, createdAt, source: 'Initial', specHash: stored.hash, template, outcome: 'Complete', worked: true },
-  ]
 }
 
 function changeSince(

@@ -67,13 +67,13 @@ function keptDigests({ observed: { pool, templates }, history, proof }: PoolFact
     limit > 0 || hasFallback(pool.spec) ? workingRevisions(history)[0] : undefined,
     findRevision(history, history.pause?.revision),
   ]
-  // A template that an earlier Kobe release stored is kept until the current template has worked. It has no revision if
+  // A template from before the pool had revisions is kept until the current template has worked. It has no revision if
   // it cannot be built, but it may be the only copy of a working template.
   return new Set([
     ...kept.map((revision) => revision?.template),
     // The undone template is kept, because the edit that ends the pin is compared with it.
     limit > 0 ? history.pin?.template : undefined,
-    proof.hasWorked ? undefined : templates.earlierRelease,
+    proof.hasWorked ? undefined : templates.inherited,
   ])
 }
 

@@ -1,5 +1,6 @@
 /** Detects rows that were corrupted on disk. */
 import { crc32 } from 'node:zlib'
+import { FIRST_STORAGE_LAYOUT } from '../../../migrations/format-1-storage-file.ts'
 import type { ObjectName, PersistedRow } from './persistence.ts'
 
 export type Columns = readonly unknown[]
@@ -13,27 +14,32 @@ export function counterChecksum(value: number): number {
   return crc32(String(value))
 }
 
+/** What a version of the storage file contains, and how its rows are checked. */
+export interface Layout {
+  /** The SQL expression that selects the checksum of a row. */
+  readonly checksumColumn: string
+  readonly hasSetAside: boolean
+  isWholeRow(row: PersistedRow, checksum: unknown): boolean
+  isWholeCounter(value: number, checksum: unknown): boolean
+}
+
+const LAYOUT: Layout = {
+  checksumColumn: 'checksum',
+  hasSetAside: true,
+  isWholeRow: (row, checksum) => checksum === rowChecksum(row),
+  isWholeCounter: (value, checksum) => checksum === counterChecksum(value),
+}
+
+export const layoutOf = (format: number): Layout =>
+  format === FIRST_STORAGE_LAYOUT.version ? FIRST_STORAGE_LAYOUT : LAYOUT
+
 /** Builds a row from its columns (revision, text, checksum). Returns undefined if it is damaged. */
 export function wholeRow(
   { resource, key }: ObjectName,
   [revision, text, checksum]: Columns,
-  format: number,
+  layout: Layout,
 ): PersistedRow | undefined {
   if (typeof revision !== 'number' || typeof text !== 'string') return undefined
   const row = { resource, key, revision, text }
-  const whole = format === 1 ? matchesMetadata(row) : checksum === rowChecksum(row)
-  return whole ? row : undefined
-}
-
-/** Checks a row of storage format 1, which had no checksums, by comparing its key and revision with the object's own metadata. */
-function matchesMetadata({ key, revision, text }: PersistedRow): boolean {
-  try {
-    const { metadata }: { metadata?: Record<string, unknown> } = JSON.parse(text)
-    const namespace = metadata?.['namespace']
-    const name = metadata?.['name']
-    const own = namespace === undefined ? name : `${namespace}/${name}`
-    return own === key && metadata?.['resourceVersion'] === String(revision)
-  } catch {
-    return false
-  }
+  return layout.isWholeRow(row, checksum) ? row : undefined
 }

@@ -3,12 +3,12 @@
  * - `objects`: every object as JSON, with a checksum over its name, revision and text.
  * - `counters`: the row `revision`, with the revision of the last deletion, which no object records.
  * - `set_aside`: the names of objects that were found damaged and are in no other table.
- * Format 1 had neither checksums nor `set_aside`.
  */
 
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { errorMessage } from '../../../base/error-message.ts'
+import { FIRST_STORAGE_LAYOUT } from '../../../migrations/format-1-storage-file.ts'
 import type { DamagedObject, PersistedRow } from './persistence.ts'
 import { counterChecksum, rowChecksum } from './row-check.ts'
 import { StoreError } from './store-error.ts'
@@ -92,8 +92,9 @@ function lockFile(db: DatabaseSync, path: string): number {
   db.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -1024')
   db.exec('BEGIN IMMEDIATE; COMMIT')
   if (empty) return 0
-  if (format !== 1 && schemaOf(db) !== ownSchema()) throw corrupt(path, undefined)
-  return format === 1 ? 1 : FORMAT_VERSION
+  if (format === FIRST_STORAGE_LAYOUT.version) return format
+  if (schemaOf(db) !== ownSchema()) throw corrupt(path, undefined)
+  return FORMAT_VERSION
 }
 
 /** Returns the definitions and root pages of a database's tables, as a text for comparison. */

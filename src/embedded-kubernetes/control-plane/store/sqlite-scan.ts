@@ -6,8 +6,8 @@
  */
 import type { DatabaseSync } from 'node:sqlite'
 import type { DamagedObject, ObjectName, PersistedRow } from './persistence.ts'
-import type { Columns } from './row-check.ts'
-import { counterChecksum, wholeRow } from './row-check.ts'
+import type { Columns, Layout } from './row-check.ts'
+import { layoutOf, wholeRow } from './row-check.ts'
 import { readRow, walk } from './sqlite-walk.ts'
 
 export interface LostObject extends ObjectName {
@@ -34,10 +34,11 @@ export interface Scan {
 export const REVISIONS_SKIPPED = 1_000_000
 
 export function scanFile(db: DatabaseSync, format: number): Scan {
-  const { objects, incomplete } = readObjects(db, format)
-  const counter = readCounter(db, format)
+  const layout = layoutOf(format)
+  const { objects, incomplete } = readObjects(db, layout)
+  const counter = readCounter(db, layout)
   const setAside: DamagedObject[] = []
-  const asideWhole = format === 1 || readSetAside(db, setAside)
+  const asideWhole = !layout.hasSetAside || readSetAside(db, setAside)
   const whole = objects.whole && counter !== undefined && asideWhole
   const { rows, lost } = objects.whole ? objects : withoutDoubles(objects)
   const highest = rows.reduce((most, { revision }) => Math.max(most, revision), counter ?? 0)
@@ -45,11 +46,11 @@ export function scanFile(db: DatabaseSync, format: number): Scan {
 }
 
 /** Returns the stored revision counter, or undefined if it is damaged. */
-function readCounter(db: DatabaseSync, format: number): number | undefined {
-  const columns = format === 1 ? 'value' : 'value, checksum'
-  const [value, checksum] = readRow(db, `SELECT ${columns} FROM counters WHERE name = 'revision'`) ?? []
+function readCounter(db: DatabaseSync, layout: Layout): number | undefined {
+  const [value, checksum] =
+    readRow(db, `SELECT value, ${layout.checksumColumn} FROM counters WHERE name = 'revision'`) ?? []
   if (typeof value !== 'number' || value < 0) return undefined
-  return format === 1 || checksum === counterChecksum(value) ? value : undefined
+  return layout.isWholeCounter(value, checksum) ? value : undefined
 }
 
 function readSetAside(db: DatabaseSync, found: DamagedObject[]): boolean {
@@ -68,8 +69,8 @@ interface Sorted {
 /** Marks a row that was already visited, because an index that is read from both ends may name it twice. */
 const PLACED: Columns = []
 
-function readObjects(db: DatabaseSync, format: number): { objects: Sorted; incomplete: boolean } {
-  const select = `SELECT rowid, resource, key, revision, body${format === 1 ? '' : ', checksum'} FROM objects NOT INDEXED`
+function readObjects(db: DatabaseSync, layout: Layout): { objects: Sorted; incomplete: boolean } {
+  const select = `SELECT rowid, resource, key, revision, body, ${layout.checksumColumn} FROM objects NOT INDEXED`
   const table = new Map<unknown, Columns>()
   const tableWhole = walk(db, { select, order: 'rowid', reversed: 'rowid DESC' }, (row) => {
     // A damaged row ID may equal that of another row, and neither row may hide the other.
@@ -81,10 +82,10 @@ function readObjects(db: DatabaseSync, format: number): { objects: Sorted; incom
     const row = table.get(id) ?? readAgain(id)
     if (row === PLACED) return
     table.set(id, PLACED)
-    place(objects, { resource: String(resource), key: String(key) }, row, format)
+    place(objects, { resource: String(resource), key: String(key) }, row, layout)
   })
   const unnamed = [...table.values()].filter((row) => row !== PLACED)
-  for (const row of unnamed) placeUnnamed(objects, row, format, indexWhole)
+  for (const row of unnamed) placeUnnamed(objects, row, layout, indexWhole)
   objects.whole &&= indexWhole && unnamed.length === 0
   return { objects, incomplete: !tableWhole && !indexWhole }
 }
@@ -99,11 +100,11 @@ const INDEX = {
  * Adds a row to the intact or the lost objects. `name` is the row's name in the index, which differs from its name in
  * the table if one of them is damaged.
  */
-function place(objects: Sorted, name: ObjectName, row: Columns | undefined, format: number): void {
+function place(objects: Sorted, name: ObjectName, row: Columns | undefined, layout: Layout): void {
   const [, resource, key, ...columns] = row ?? []
   const own = { resource: String(resource), key: String(key) }
   const agreed = own.resource === name.resource && own.key === name.key
-  const whole = wholeRow(name, columns, format) ?? (agreed ? undefined : wholeRow(own, columns, format))
+  const whole = wholeRow(name, columns, layout) ?? (agreed ? undefined : wholeRow(own, columns, layout))
   objects.whole &&= agreed && whole !== undefined
   if (whole !== undefined) objects.rows.push(whole)
   else if (row === undefined) objects.lost.push({ ...name, reason: UNREADABLE })
@@ -117,12 +118,12 @@ const CHANGED = 'its text is not what was written'
  * Handles a table row that the index does not list. If the index is intact, such a row is either the misplaced row of
  * an object that was counted as lost, or the remnant of a deleted one.
  */
-function placeUnnamed({ rows, lost }: Sorted, row: Columns, format: number, indexWhole: boolean): void {
+function placeUnnamed({ rows, lost }: Sorted, row: Columns, layout: Layout, indexWhole: boolean): void {
   const [, resource, key, ...columns] = row
   if (typeof resource !== 'string' || typeof key !== 'string') return
   const name = { resource, key }
   if (indexWhole && !lost.some((other) => nameOf(other) === nameOf(name))) return
-  const whole = wholeRow(name, columns, format)
+  const whole = wholeRow(name, columns, layout)
   if (whole !== undefined) rows.push(whole)
   else lost.push({ ...name, reason: CHANGED, text: String(columns[1]) })
 }

@@ -6,20 +6,19 @@
  * first, then the CRDs are updated, and then the field is set. After a crash between any two writes, the next start
  * continues.
  */
-import { CUSTOM_RESOURCE_DEFINITIONS } from '../../api/builtin/extensions.ts'
-import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
-import type { Backend } from '../../api/v1alpha1/cluster-pool.ts'
-import { Annotation } from '../../api/v1alpha1/labels.ts'
-import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
-import { isRecord } from '../../base/is-record.ts'
-import { madeWith } from '../../controllers/instance/member-target.ts'
-import type { KubeClient } from '../../kube/client/client.ts'
-import { refOf } from '../../kube/client/request-path.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { fenceOf } from '../../kube/fenced-patch.ts'
-import { getIfPresent } from '../../kube/get-if-present.ts'
-import type { Log } from '../../kube/log.ts'
+import { CUSTOM_RESOURCE_DEFINITIONS } from '../api/builtin/extensions.ts'
+import type { KubeObject, ResourceType } from '../api/resource.ts'
+import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
+import type { Backend } from '../api/v1alpha1/cluster-pool.ts'
+import { Annotation } from '../api/v1alpha1/labels.ts'
+import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../api/v1alpha1/resources.ts'
+import { isRecord } from '../base/is-record.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { refOf } from '../kube/client/request-path.ts'
+import { isKubeError } from '../kube/errors.ts'
+import { fenceOf } from '../kube/fenced-patch.ts'
+import { getIfPresent } from '../kube/get-if-present.ts'
+import type { Log } from '../kube/log.ts'
 
 interface MigrationContext {
   readonly client: KubeClient
@@ -58,7 +57,9 @@ async function markPending({ client, namespace }: MigrationContext): Promise<voi
     if (usesDefault(pool.spec.backend)) await mark(client, CLUSTER_POOLS, pool, { stage: 'pending' })
   }
   for (const instance of (await client.list(CLUSTER_INSTANCES, { namespace })).items) {
-    if (usesDefault(madeWith(instance)?.backend)) await mark(client, CLUSTER_INSTANCES, instance, { stage: 'pending' })
+    const { backend = instance.spec.backend, cluster = instance.spec.cluster } = instance.status?.createdWith ?? {}
+    if (cluster !== undefined && usesDefault(backend))
+      await mark(client, CLUSTER_INSTANCES, instance, { stage: 'pending' })
   }
 }
 
