@@ -75,7 +75,8 @@ export class PodWatch {
     const lock = lockOf(cluster)
     const now = this.#clock.now()
     if (hasEnded(operation) || WITHOUT_NODES.has(operation.spec.type)) return {}
-    // If the cluster has outgrown the operator's memory, the reference to its old pod cache is dropped so that the cache can be freed.
+    // `tooLarge` means that the operator has too little memory to cache this cluster's pods. The watch then stops,
+    // because its reference to the cache would keep that memory from being freed.
     if (observed.tooLarge !== undefined) this.stop()
     this.#follow(session)
     if (lock?.uid !== operation.metadata.uid) {

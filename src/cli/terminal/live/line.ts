@@ -82,8 +82,8 @@ export function wrapped(label: string, text: string, columns: number, tone: Tone
 }
 
 /**
- * Wraps a long line at spaces, where a terminal would break it inside a word. Runs of spaces are preserved, so that
- * columns stay aligned, and continuation lines are indented by `indent`.
+ * Wraps a long line at spaces, because a terminal would otherwise break it inside a word. Runs of spaces are preserved,
+ * so that columns stay aligned, and continuation lines are indented by `indent`.
  */
 export function folded(line: string, columns: number, indent: number): string[] {
   if (line.length <= columns) return [line]

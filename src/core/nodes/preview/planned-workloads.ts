@@ -203,8 +203,8 @@ const isMovedByOperator = (facts: RunFacts, pod: TrimmedPod): boolean =>
     evictionWebhook(facts, pod) !== undefined)
 
 /**
- * Returns a warning for each running job pod whose eviction a webhook decides. `kobe node check` tries no dry-run
- * eviction, so it cannot learn the webhook's answer.
+ * Returns a warning for each pod that runs a job, if its operator has a webhook that intercepts evictions. That webhook
+ * decides whether the job is moved or ended. `kobe node check` tries no dry-run eviction, so it cannot learn the answer.
  */
 export const interceptedEvictions = (facts: RunFacts, drained: readonly TrimmedPod[]) =>
   drained.flatMap((pod) => {

@@ -12,7 +12,7 @@ export interface RevisionParameter {
 
 /**
  * @throws ApiError 422 if `resourceVersionMatch` is not allowed with the other parameters. A resourceVersion that is
- * not a number is a 400 for a list, and a 500 for a get or watch `[k8s]`.
+ * not a number is a 400 for a list, and a 500 for a get or watch, because kube-apiserver answers with those codes.
  */
 export function revisionParameter(query: URLSearchParams, reader: 'list' | 'get' | 'watch'): RevisionParameter {
   const text = query.get('resourceVersion') ?? ''
