@@ -88,8 +88,10 @@ test.runIf(needs('git-history')).each([PREVIOUS, '86295422', 'de236b8d', 'a59221
     const release = cleanup.adopt(openBaseline(commit), (it) => it.remove())
     const world = cleanup.use(await startMaintainWorld(join(ROOT, 'bin', 'kobe.js')))
     world.script('worker-2', 'exit 1')
+    // Release 0.5.0 has no option for the soak.
+    const soak = commit === 'a5922175' ? '' : '--soak 0s'
     await expectEnd(
-      world.shell(`${NODE} ${release.root}/bin/kobe.js node maintain --yes --settle-time 0s --soak 0s -- ./patch.sh`),
+      world.shell(`${NODE} ${release.root}/bin/kobe.js node maintain --yes --settle-time 0s ${soak} -- ./patch.sh`),
       9,
     )
     world.script('worker-2', '')
