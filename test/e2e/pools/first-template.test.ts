@@ -123,9 +123,21 @@ describe.runIf(needs('kubectl'))('a pool tells the truth', { timeout: 300_000 },
       code: 8,
       stderr: expect.stringContaining('members in a row have failed'),
     })
-    const failures = world.status('late')?.consecutiveFailures ?? 0
-    expect(await world.kobe.cli('lease', 'late', '--wait-timeout=2m')).toMatchObject({ code: 8 })
-    await until('one more attempt has failed', () => (world.status('late')?.consecutiveFailures ?? 0) > failures)
+    // The count is read from the API server, because a watch could lag behind the command's exit.
+    const failures = async () =>
+      Number(
+        await kubectl(world.kobe.hostKubeconfig, [
+          '-n',
+          namespace,
+          'get',
+          'clusterpool/late',
+          '-o=jsonpath={.status.consecutiveFailures}',
+        ]),
+      )
+    const before = await failures()
+    const { code, stderr } = await world.kobe.cli('lease', 'late', '--wait-timeout=2m')
+    expect(await failures(), 'failures when the command has exited').toBeGreaterThan(before)
+    expect(code, stderr).toBe(8)
     const waiting = world.kobe.cli('with-lease', 'late', '--wait-timeout=2m', '--', 'true')
     await until('its lease is queued', () => world.status('late')?.queueDepth)
     await world.apply(poolManifest('late', scaling('2m')))

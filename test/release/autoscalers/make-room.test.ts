@@ -36,9 +36,10 @@ const EVERY_KIND: readonly Workload[] = [
 ]
 
 /** Expects that no pod has waited for a machine, and that only `single` was down, for the start of one pod at each move. */
-function expectAvailable({ judge }: StandardCluster): void {
+function expectAvailable({ judge }: StandardCluster, workloads: readonly Workload[]): void {
   const verdict = judge.verdict()
   say(JSON.stringify(verdict))
+  expect(Object.keys(verdict.workloads).sort(), 'judged workloads').toEqual(workloads.map(({ name }) => name).sort())
   for (const [name, { downSeconds, moves, podsWithoutRoom }] of Object.entries(verdict.workloads)) {
     const allowed = name === 'single' ? moves * MAX_DOWN_SECONDS : 0
     expect(downSeconds, `seconds without a Ready pod of ${name}`).toBeLessThanOrEqual(allowed)
@@ -64,7 +65,7 @@ async function expectNoPlaceholders(cluster: StandardCluster, withinMs = 15_000)
 async function expectRetired(run: MaintainRun, cluster: StandardCluster, workloads: readonly Workload[]) {
   say(await expectEnd(run, 0, '3 of 3 nodes done.'))
   const hosts = await cluster.settledHosts()
-  expectAvailable(cluster)
+  expectAvailable(cluster, workloads)
   expect(countsOf(cluster, 'moves')).toEqual(
     Object.fromEntries(workloads.map(({ name, replicas }) => [name, replicas])),
   )
@@ -115,7 +116,7 @@ describe.runIf(needs('kubectl', 'controller-manager', 'karpenter'))('making room
     onCluster({ workloads: EVERY_KIND }, async (cluster) => {
       const flags = `--label ${OLD_LABEL} --make-room --yes --soak 5s --settle-time 0s`
       say(await expectEnd(cluster.shell(`kobe node maintain ${flags} -- ./patch.sh {node}`), 0, '3 of 3 nodes done.'))
-      expectAvailable(cluster)
+      expectAvailable(cluster, EVERY_KIND)
       expect(cluster.ran().sort()).toEqual(cluster.oldNodes)
       expect([await leftoversIn(plane.client), await namesOfNodes(cluster, 'guarded')]).toEqual([[], []])
       await expectNoPlaceholders(cluster)
@@ -126,8 +127,8 @@ describe.runIf(needs('kubectl', 'controller-manager', 'karpenter'))('making room
       const output = await expectEnd(cluster.shell(`${RETIRE} --node-timeout 10s`), 9, '0 of 3 nodes done.')
       say(output)
       const refusals = (await cluster.karpenterEvents()).filter(({ reason }) => reason === 'FailedScheduling')
-      // Karpenter lists every requirement, so a quotation may be cut short.
-      const beginnings = refusals.map(({ message = '' }) => message.slice(0, 60))
+      // Karpenter lists every requirement, so a quotation may be cut short. An empty message is left out, because every output contains it.
+      const beginnings = refusals.flatMap(({ message }) => (message ? message.slice(0, 60) : []))
       expect(
         beginnings.filter((text) => output.includes(text)),
         `one of: ${beginnings.join('\n')}`,
