@@ -10,7 +10,6 @@ import { isDeleting } from '../../api/resource.ts'
 import { MAX_RECORDED } from '../../api/v1alpha1/availability-status.ts'
 import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
 import { isPreempted } from '../../core/drain/pod.ts'
-import { recordFromTotals } from '../../core/nodes/availability/records/gap-totals.ts'
 import { isEndpoint, unreadableWorkloads } from '../../core/nodes/availability/workloads.ts'
 import type { PodEvent } from '../../core/nodes/gaps/lost-nodes.ts'
 import { recordGaps } from '../../core/nodes/gaps/record-gaps.ts'
@@ -22,6 +21,7 @@ import { type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import type { Change, Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { recordFromTotals } from '../../migrations/format-5-gap-totals.ts'
 import { podsToPlanWith } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 
@@ -75,7 +75,8 @@ export class PodWatch {
     const lock = lockOf(cluster)
     const now = this.#clock.now()
     if (hasEnded(operation) || WITHOUT_NODES.has(operation.spec.type)) return {}
-    // If the cluster has outgrown the operator's memory, the reference to its old pod cache is dropped so that the cache can be freed.
+    // `tooLarge` means that the operator has too little memory to cache this cluster's pods. The watch then stops,
+    // because its reference to the cache would keep that memory from being freed.
     if (observed.tooLarge !== undefined) this.stop()
     this.#follow(session)
     if (lock?.uid !== operation.metadata.uid) {
