@@ -2,6 +2,7 @@
 
 import { basename } from 'node:path'
 import { formatDuration } from '../../../../api/duration.ts'
+import type { NodeOperation } from '../../../../api/v1alpha1/node-operation.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import type { RunRecord } from '../../../../core/maintain/record.ts'
@@ -132,6 +133,17 @@ export function withEarlierGaps<View extends Pick<OperationView, 'gaps'>>(
   return { ...view, gaps: { ...gaps, items: [...earlierGaps, ...(gaps.items ?? [])] } }
 }
 
+const UNFREEZE = 'to go on, run `kobe node unfreeze` with the same --context or --kubeconfig'
+
+/**
+ * Returns the view of a run's operation. The operation's own remedy is dropped, because it names commands that need a
+ * Kobe server. Advice on how to continue a run that has ended is printed after its cleanup.
+ */
+export function viewOfRun(operation: NodeOperation, record: RunRecord, context: string): OperationView {
+  const { remedy: _ofServer, ...own } = operationView(operation, clock.now())
+  return { ...withEarlierGaps(own, record), cluster: context, ...(own.phase === 'Frozen' && { remedy: UNFREEZE }) }
+}
+
 /**
  * Starts the run and shows its progress until none of the user's commands is running any more. Returns the operation if
  * it has ended, and undefined if it was cut short.
@@ -163,10 +175,7 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
     if (operation && !hasEnded(operation)) notifier.observe(operation)
     if (operation === undefined || operation.metadata.resourceVersion === version) return
     version = operation.metadata.resourceVersion
-    // The operation's remedy is dropped, because it names commands that need a Kobe server. Advice on how to continue
-    // this run is printed after the cleanup.
-    const { remedy: _ofServer, ...own } = operationView(operation, clock.now())
-    view = { ...withEarlierGaps(own, store.record), cluster: cluster.context }
+    view = viewOfRun(operation, store.record, cluster.context)
     presenter.operation(view)
   }
   while (!runner.isOver && !ending.signal.aborted && !lock.lost && !mustGiveUp()) {

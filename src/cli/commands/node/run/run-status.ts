@@ -13,7 +13,6 @@ import { describeUser } from '../../../../core/maintain/parts.ts'
 import { finishedCount, isFinished, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
 import { describeRequest } from '../../../../core/maintain/requests.ts'
 import { renderOperation } from '../../../../core/maintain/run-objects.ts'
-import { operationView } from '../../../../http/operations/operation-view.ts'
 import { systemClock as clock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { listNodes } from '../../../../operator/maintain/node-marks.ts'
@@ -25,7 +24,7 @@ import { printOperation } from '../../../nodes/operation-table.ts'
 import { since } from '../../../terminal/live/elapsed.ts'
 import { printGaps } from '../../../terminal/live/gap-table.ts'
 import { plainMessage } from '../../../terminal/live/operation-view.ts'
-import { withEarlierGaps } from '../maintain/follow-run.ts'
+import { viewOfRun } from '../maintain/follow-run.ts'
 import { inCluster } from './steer-run.ts'
 
 /** Returns a sentence that says whether the cluster has a run, and whether that is alive. */
@@ -50,7 +49,6 @@ export async function noteRun({ output, signal }: CommandContext, { client }: Us
 function runView(record: RunRecord, { live }: Presence, cluster: UserCluster) {
   const { metadata, ...draft } = renderOperation(record)
   const stored = { ...draft, metadata: { ...metadata, name: record.id, uid: '' }, status: record.operation ?? {} }
-  const { remedy: _ofServer, ...operation } = withEarlierGaps(operationView(stored, clock.now()), record)
   return {
     name: record.id,
     command: verbOf(record),
@@ -63,19 +61,17 @@ function runView(record: RunRecord, { live }: Presence, cluster: UserCluster) {
       finishedCount(record) - failedTurns(record).filter(({ node }) => isFinished(record.commands.get(node))).length,
     total: record.nodes?.length ?? 0,
     needALook: nodesNeedingALook(record),
-    operation: { ...operation, cluster: cluster.context },
+    operation: viewOfRun(stored, record, cluster.context),
   }
 }
-
-const UNFREEZE = 'to go on, run `kobe node unfreeze` with the same --context or --kubeconfig'
 
 type RunView = ReturnType<typeof runView>
 
 function printProgress(context: CommandContext, { operation, alive, done, total }: RunView): void {
   const { output } = context
-  const { ended, phase, message } = operation
+  const { ended, message } = operation
   if (alive && !ended) {
-    printOperation(context, { ...operation, ...(phase === 'Frozen' && { remedy: UNFREEZE }) }, 'the run')
+    printOperation(context, operation, 'the run')
     return
   }
   output.line(`${done} of ${plural(total, 'node')} done.`)
