@@ -90,6 +90,10 @@ interface CleanedUp {
   readonly nodes: readonly Node[]
 }
 
+/** A retirement repairs no node. If it has succeeded, a suspect node is from an earlier run, and does not keep it open. */
+const isRetirementDone = ({ options }: RunRecord, ended: OperationView | undefined): boolean =>
+  options.retirement !== undefined && ended?.phase === 'Succeeded'
+
 async function cleanUp(run: Run, ended: OperationView | undefined): Promise<CleanedUp> {
   const { cluster, runner, store, lock } = run
   const client = leaderClient(cluster.client, () => !lock.isHeld)
@@ -103,8 +107,10 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
   const cordoned = cordonedNodes(nodes, record)
   const isUntouched =
     run.request.mode === 'start' && record.lastBatch === undefined && ended?.reason !== NodeReason.NodeNotEmpty
+  const ignoresSuspects = isRetirementDone(record, ended)
+  const needsRepair = (node: Node): boolean => !ignoresSuspects && isSuspectOfRun(node)
   const isUnfinished = nodes.some(
-    (node) => !isSkipped(record, node.metadata.name) && (staysCordoned(node, record) || isSuspectOfRun(node)),
+    (node) => !isSkipped(record, node.metadata.name) && (staysCordoned(node, record) || needsRepair(node)),
   )
   const isFinal = !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
   const unreleased = await releaseNodes(client, nodes, { record, isFinal, now: Date.now() })
@@ -115,7 +121,7 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
   const { done = [], notDone = [] } = Object.groupBy(
     (record.nodes ?? []).filter((name) => !changes.vanished.includes(name)),
     (name) =>
-      isFinished(record.commands.get(name)) && !suspects.includes(name) && !isSkipped(record, name)
+      isFinished(record.commands.get(name)) && (ignoresSuspects || !suspects.includes(name)) && !isSkipped(record, name)
         ? 'done'
         : 'notDone',
   )
