@@ -310,7 +310,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await world.begin('first', RESTART)
     await world.saying('bake time')
     await expectEnd(user.maintain(), 11, 'another operation of Kobe')
-    await world.patchCluster({ pace: null })
+    await world.patchCluster({ pace: { bakeTime: null } })
     await world.ended('first')
     user.script('worker-1', 'hold; exit 1')
     const run = user.maintain()

@@ -4,9 +4,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
-import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
-import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { expectEnd, installCli, type MaintainWorld, startMaintainWorld } from '../../support/harness/maintain-world.ts'
 
 let cli: string
@@ -37,9 +35,7 @@ describe.concurrent('kobe node retire', { timeout: 300_000 }, () => {
 
   test('does not call an unreachable node empty until its machine is said to be off', async () => {
     await using world = await startMaintainWorld(cli)
-    const annotations = { [NODE_ANNOTATIONS.power]: 'off' }
-    await world.client.patch(NODES, { name: 'worker-1' }, { type: 'merge', body: { metadata: { annotations } } })
-    await expect.poll(async () => hasReadyCondition(await world.node('worker-1')), { timeout: 120_000 }).toBe(false)
+    await world.lose('worker-1')
     await expectEnd(retire(world, '--node worker-1 --dry-run -- true'), 0, 'your command must end its machine')
     const stopped = await expectEnd(
       retire(world, '--node worker-1'),

@@ -91,7 +91,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('kobe node check', () => {
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line))
-    expect(new Set(events.map(({ verb }) => verb))).toEqual(new Set(['list']))
+    expect(new Set(events.map(({ verb }) => verb))).toEqual(new Set(['get', 'list']))
     expect(events.map(({ objectRef }) => objectRef.resource)).not.toContain('secrets')
 
     await world.patchCluster({ drain: { timeout: '10s' } })

@@ -59,6 +59,7 @@ export async function startServicesWorld(through?: (client: KubeClient) => KubeC
   for (const type of [DEPLOYMENTS, STATEFUL_SETS, DAEMON_SETS, DISRUPTION_BUDGETS] as ResourceType[])
     for (const object of (await client.list(type)).items) await client.delete(type, refOf(object))
   await world.patchCluster({ nodeGroups: [{ name: 'workers', type: 'worker' }], drain: null, pace: null })
+  await world.patchCluster({ pace: { soakTime: '3s' } })
   const stopping = new AbortController()
   const [pods, nodes] = [createInformer(client, PODS, { namespace }), createInformer(client, NODES)]
   const podsOf = (app: string) => pods.list().filter((pod) => pod.metadata.labels?.['app'] === app && !isDeleting(pod))
