@@ -51,6 +51,9 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'workload-controllers',
 ].map((name) => `test/integration/${name}.test.ts`)
 
+/** Those of them for which the gate's budget has no room. `.ci/run --all` and `npm run integration` run them. */
+export const LEFT_TO_THE_FULL_RUN: readonly string[] = ['test/integration/nodes/safeguards-wide.test.ts']
+
 const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {
   'no request, write or volume is lost': [
     'cluster/nodes/availability',

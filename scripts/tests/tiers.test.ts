@@ -2,7 +2,7 @@ import { globSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { NODE, run } from '../../test/support/run.ts'
 import { GATE_CHECKS, QUICK_CHECKS } from './checks.ts'
-import { LEFT_TO_THE_GATE, SLOW_GATE_FILES } from './gate.ts'
+import { LEFT_TO_THE_FULL_RUN, LEFT_TO_THE_GATE, SLOW_GATE_FILES } from './gate.ts'
 import { filesAndChecksIn } from './phases.ts'
 import { parseRequest } from './request.ts'
 import { explainSkip, toolsOf } from './skips.ts'
@@ -31,7 +31,8 @@ describe('tiers', () => {
   })
 
   test('the gate has every check, the quick tiers and the listed files once, also in shards beside npm test', () => {
-    const gate = [...checks, ...QUICK_TIERS.flatMap(filesOf), ...SLOW_GATE_FILES].sort()
+    const quick = QUICK_TIERS.flatMap(filesOf).filter((file) => !LEFT_TO_THE_FULL_RUN.includes(file))
+    const gate = [...checks, ...quick, ...SLOW_GATE_FILES].sort()
     expect(chosen('test', 'ci --after-npm-test')).toEqual(gate)
     expect(chosen('test', 'ci --shard=1/2', 'ci --shard=2/2')).toEqual(gate)
     expect(gate).toEqual(expect.arrayContaining(filesOf('e2e').filter((file) => isInSuite(file, 'upgrading/'))))
