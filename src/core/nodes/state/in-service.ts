@@ -44,7 +44,7 @@ function allBarriers({ taints = [], conditions = [] }: Repellents): Barrier[] {
 }
 
 /** Returns the taints and conditions that keep new pods away from the node, and that a change may have caused. */
-export const barriersOf = (node: Repellents): Barrier[] =>
+const barriersOf = (node: Repellents): Barrier[] =>
   allBarriers(node).filter(({ key }) => !LEAVING_TAINT.test(key) && !key.startsWith(`${GROUP}/`))
 
 /** Returns the result of `barriersOf` in the stored form `key:effect`. */
