@@ -21,7 +21,7 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: An etcd that vkobe members share.
+          description: A KobeStore describes an etcd that several clusters of the backend vkobe share.
           type: object
           properties:
             apiVersion:

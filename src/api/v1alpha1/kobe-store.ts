@@ -36,6 +36,10 @@ const StoreStatusSchema = object('What Kobe saw when it last created, checked or
   conditions: optional(ConditionsSchema),
 })
 
-export const KobeStoreSchema = kindSchema('An etcd that vkobe members share.', StoreSpecSchema, StoreStatusSchema)
+export const KobeStoreSchema = kindSchema(
+  'A KobeStore describes an etcd that several clusters of the backend vkobe share.',
+  StoreSpecSchema,
+  StoreStatusSchema,
+)
 
 export interface KobeStore extends ObjectWithStatus<typeof StoreSpecSchema, typeof StoreStatusSchema> {}

@@ -10,7 +10,7 @@ export const loadCommand = defineCommand({
   details: [
     'Streams archives from `docker save`, or in the OCI layout, to every node of the cluster. Each may be compressed with gzip.',
     'Pass several archives as several arguments: one that has data after its end, as `cat` would make it, is refused.',
-    'The lease must be yours, and its cluster must come from `kobe up --containers` or from the backend k3s, 1.30 or later.',
+    'The lease must be yours, and its cluster must come from `kobe up --containers` or be a k3s cluster with Kubernetes 1.30 or later.',
     '',
     'A pod uses a loaded image unless its imagePullPolicy is Always, which is the default for the tag `latest`.',
   ].join('\n'),
