@@ -1,10 +1,12 @@
 /** What an action does to the workload, and N14 to N18. They are judged by the true pods, never by what the operation has stored. */
+
 import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import type { OperationLock } from '../../../src/api/v1alpha1/managed-cluster-status.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { DrainAction } from '../../../src/core/drain/model.ts'
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
+import { blamedNodes } from '../../../src/core/nodes/state/suspect.ts'
 import { drainOf, REFUSAL, uidOf } from './observe.ts'
 import type { Service, Worker } from './service.ts'
 import { changePods, isBelow, isLive, isReady, isShort, minAvailableOf, readyCount, updated } from './service.ts'
@@ -137,7 +139,9 @@ function store(scene: Scene, next: OperationLock): Effect {
   const up = workers.filter((worker) => worker.up).map(({ name }) => name)
   // To replace a node on which the DaemonSet fails is a repair.
   const claimed = up.filter((name) => is.includes(name) && !was.includes(name) && !lacksDaemon(service, name))
-  const done = up.filter((name) => was.includes(name) && !is.includes(name) && next.done !== lock.done)
+  // A node whose DaemonSet has failed leaves its batch as suspect (N46), which the operation counts as a failure.
+  const left = up.filter((name) => was.includes(name) && !is.includes(name) && !blamedNodes(next).includes(name))
+  const done = next.done === lock.done ? [] : left
   const succeeds = lock.outcome === undefined && next.outcome?.phase === 'Succeeded'
   const namesDamage = next.outcome?.reason === 'DamageRemains'
   const deferred = namesDamage || (isAutomatic(scene) && next.outcome?.reason === 'NodeSuspect')

@@ -188,10 +188,10 @@ function suspect<W extends NodesWorld>(
 
 function release<W extends NodesWorld>(world: W, action: Extract<NodeAction, { kind: 'ReleaseNode' }>): W {
   const checked = checkRelease(world, action.node, action.uncordon)
-  return changeNode(checked, action.node, ({ mark: _mark, owned, cordon, ...node }) => ({
+  return changeNode(checked, action.node, ({ mark: _mark, owned: _owned, cordon, ...node }) => ({
     ...node,
     restartId: action.restartId ?? node.restartId,
-    ...(action.uncordon || cordon === undefined ? {} : { cordon, ...(owned === undefined ? {} : { owned }) }),
+    ...(action.uncordon || cordon === undefined ? {} : { cordon }),
   }))
 }
 
