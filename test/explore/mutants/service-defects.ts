@@ -83,6 +83,13 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N16', [
     ['a node is back without its daemons', 'run/node-step', 'awaitDaemons(facts, member) ??', '', 'nodes-web-daemon'],
     ['a daemon is Ready from before the boot', DAEMONS, 'startedAt > lastStart ||', 'true ||', 'nodes-web-daemon'],
+    [
+      'a suspect node forgets its daemons',
+      DAEMONS,
+      'const { beforeChange } = node ?? {}',
+      'const beforeChange = undefined',
+      'nodes-web-daemon-damage-manual',
+    ],
     ['a replacement needs no daemons', 'state/ledger', 'return missing?.length', 'return false', 'rotation-web-daemon'],
   ]),
   ...breaking('N17', [
@@ -91,7 +98,7 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       'run/release',
       'damage: damageAfter(facts, outcome)',
       'damage: undefined',
-      'nodes-web-daemon-damage',
+      'nodes-web-damage-mended',
     ],
     [
       'a deferred operation clears the damage',
@@ -107,7 +114,6 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       '',
       'nodes-web-damage-updated',
     ],
-    ['a failed daemon is no damage', DAMAGE, '() => true', '() => false', 'nodes-web-daemon-damage'],
   ]),
   ...breaking('N18', [
     ['a closed budget is not foreseen', 'batches/blocked-nodes', 'turns.get(name) ??', '', 'nodes-web-blocked'],

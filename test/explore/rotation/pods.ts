@@ -119,7 +119,9 @@ function statusRules(world: RotationWorld, { status }: Extract<NodeAction, { kin
   const { hosts, apps = [], config } = world
   const before = lockOf(world.cluster)
   if (status.operation === undefined) {
-    const guarded = hosts.filter((host) => works(host) && Object.values(host.node?.guards ?? {}).includes('ours'))
+    // A suspect node stays safe from autoscalers (N42), and out of the load balancers (N47).
+    const serving = hosts.filter((host) => works(host) && host.node?.suspect !== 'Cordoned')
+    const guarded = serving.filter((host) => Object.values(host.node?.guards ?? {}).includes('ours'))
     return [[guarded.length === 0, 'N12: the operation ends and leaves a guard']]
   }
   const { batch, outcome } = status.operation

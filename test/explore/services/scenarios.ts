@@ -55,6 +55,7 @@ export const SERVICE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'daemon-broken': { ...DAEMONS, broken: 0 },
   'daemon-deleted': { ...DAEMONS, changes: ['delete'] },
   'daemon-damage': { ...DAEMONS, ...DAMAGED },
+  'daemon-damage-manual': { ...DAEMONS, ...NEVER_READY, retries: ['manual'] },
   damage: { ...APART, ...NEVER_READY, retries: ['automatic', 'automatic'] },
   'damage-manual': { ...SINGLE, ...NEVER_READY, retries: ['manual', 'automatic'] },
   'damage-mended': { ...SINGLE, ...DAMAGED, changes: ['mend'] },

@@ -174,12 +174,12 @@ function passesFence(world: NodesWorld, { node, uid, resourceVersion }: Fenced):
 
 function suspect<W extends NodesWorld>(
   world: W,
-  { node: name, change }: Extract<NodeAction, { kind: 'SuspectNode' }>,
+  { node: name, change, beforeChange }: Extract<NodeAction, { kind: 'SuspectNode' }>,
 ): W {
   return changeNode(checkRelease(world, name, change === 'Uncordon'), name, (node) => {
-    const { suspect: _annotation, ...forgotten } = node
+    const { suspect: _annotation, beforeChange: _before, ...forgotten } = node
     const { cordon: _cordon, ...uncordoned } = forgotten
-    const cordoned = { ...node, cordon: 'suspect', suspect: true } as const
+    const cordoned = { ...node, cordon: 'suspect', suspect: true, ...(beforeChange && { beforeChange }) } as const
     const closed = { ...node, cordon: 'foreign' } as const
     const repeated = { ...node, restartId: undefined }
     return { Cordon: cordoned, Uncordon: uncordoned, Forget: forgotten, Repeat: repeated, Close: closed }[change]

@@ -129,6 +129,7 @@ const nodeFacts = (name: string, node: NonNullable<SimMember['node']>): NodeFact
   bootId: bootId(node.boot),
   cordon: node.cordon === undefined ? 'none' : node.owned === true ? 'ours' : 'foreign',
   ...(node.suspect && { suspect: node.cordon === undefined ? 'UncordonedByHand' : 'Cordoned' }),
+  ...(node.beforeChange && node.cordon !== undefined && { beforeChange: node.beforeChange }),
   ...(node.mark === undefined ? {} : { mark: bootId(node.mark) }),
   ...(node.doNotDisrupt === undefined ? {} : { doNotDisrupt: true }),
   ...(node.guards && { guards: node.guards }),

@@ -3,10 +3,11 @@
  * shares the unchanged parts, so a world can be explored, replayed and compared. True state and reported state are kept apart: a machine
  * has a real boot count, while its Node shows the boot that its kubelet last reported.
  */
+
 import type { Taint } from '../../../src/api/builtin/node.ts'
 import type { ManagedCluster, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
-import type { Freeze, NodeGuards } from '../../../src/core/nodes/model.ts'
+import type { BeforeChange, Freeze, NodeGuards } from '../../../src/core/nodes/model.ts'
 import type {
   MachineFailure,
   MachineRequestKind,
@@ -48,6 +49,7 @@ export interface SimNode {
   readonly owned?: true
   /** Whether the annotation says that Kobe cordoned the node as suspect. */
   readonly suspect?: true
+  readonly beforeChange?: BeforeChange
   /** The boot recorded in the mark. */
   readonly mark?: number
   readonly restartId?: string | undefined
