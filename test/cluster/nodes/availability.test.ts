@@ -258,7 +258,7 @@ describe.runIf(needs('kubectl', 'cluster'))('services on real workers', { timeou
       const hasFailed = async () => /"exitCode":1\b/.test(JSON.stringify(await drivers()))
       await expectRestartToStopAtOneNode(() => says('default/driver') && hasFailed())
       expect(status?.message).toContain('default/driver')
-      expect(JSON.stringify(status)).toContain('DaemonSetsNotReady')
+      expect(JSON.stringify(status)).toContain('"reason":"NodeSuspect"')
     })
   })
 })
