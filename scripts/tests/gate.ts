@@ -39,6 +39,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/retire',
   'nodes/retire-replace',
   'nodes/results',
+  'nodes/safeguard-samples',
   'nodes/safeguards',
   'nodes/safeguards-wide',
   'nodes/shared-clusters',
@@ -52,7 +53,9 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
 ].map((name) => `test/integration/${name}.test.ts`)
 
 /** Those of them for which the gate's budget has no room. `.ci/run --all` and `npm run integration` run them. */
-export const LEFT_TO_THE_FULL_RUN: readonly string[] = ['test/integration/nodes/safeguards-wide.test.ts']
+export const LEFT_TO_THE_FULL_RUN: readonly string[] = ['kept-scenarios', 'safeguards', 'safeguards-wide'].map(
+  (name) => `test/integration/nodes/${name}.test.ts`,
+)
 
 const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {
   'no request, write or volume is lost': [

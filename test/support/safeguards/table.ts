@@ -40,14 +40,21 @@ function printTable(
   print(['', row(title, ways), ...rows, '', counts.join(', ')].join('\n'))
 }
 
+interface Part {
+  readonly ways?: readonly WayName[]
+  readonly hazards?: readonly HazardName[]
+  /** Chooses cells by the sum of their row and their column, so that every hazard and every way gets some. */
+  readonly hasDiagonal?: (diagonal: number) => boolean
+}
+
 export function declareTable(
   width: string,
   adapt: (hazard: Hazard) => Hazard,
-  { ways = ALL_WAYS, hazards = ALL_HAZARDS }: { ways?: readonly WayName[]; hazards?: readonly HazardName[] } = {},
+  { ways = ALL_WAYS, hazards = ALL_HAZARDS, hasDiagonal = () => true }: Part = {},
 ): void {
   const verdicts = new Map<HazardName, Map<WayName, Verdict>>()
-  for (const hazard of hazards)
-    for (const way of ways) {
+  for (const [row, hazard] of hazards.entries())
+    for (const way of ways.filter((_way, column) => hasDiagonal(row + column))) {
       const title = `${hazard} under ${way}, ${width}`
       test(title, async () => {
         trace?.(`\n${title}`)
