@@ -26,10 +26,14 @@ export interface Load {
 }
 
 export async function measureLoad(kobe: FakeKobe, operator: FakeOperator, load: Load) {
+  await warmUp(kobe, operator)
+  return await measureWarmLoad(kobe, operator, load)
+}
+
+export async function measureWarmLoad(kobe: FakeKobe, operator: FakeOperator, load: Load) {
   const { rate, seconds, churn } = load
   const count = rate * seconds
   const warm = churn ? CHURN_WARM : count + SPARE
-  await warmUp(kobe, operator)
   await untilNoneIsLeft(kobe)
   await kobe.makePool(POOL, { scaling: { minReady: warm, maxClusters: churn ? 4 * warm : warm + SPARE } })
   await kobe.untilReady(POOL, warm, 300_000)
