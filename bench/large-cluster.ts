@@ -18,6 +18,8 @@ import { startMeasuredOperator } from './support/large-cluster/operator.ts'
 /** The memory limit that docs/reference/systems.md recommends. */
 const LIMIT_MIB = 1_024
 const SYNC_MS = 600_000
+/** Releases differ in their default soak, and the leases that go on during a soak would count as the cost of the nodes. */
+const SOAK = '2s'
 /** Ratios to the baseline. */
 const BOUNDS = {
   megabytesPerNode: { ratio: 1.1 },
@@ -85,6 +87,7 @@ async function measure(root: string): Promise<number> {
   }
   const selection = cluster.nodeNames.slice(0, rolled).flatMap((name) => ['--node', name])
   const phases = [await phase('only leases', () => pause(6_000)), await phase('first sync', register)]
+  await operator.setSoak(SOAK)
   if (values.root === undefined) phases.push(await phase('expired page token', cluster.expirePods))
   const plan = await phase('plan', () => operator.cli(['node', 'plan', 'large', '--restart']))
   const rollout = await phase('rollout', () =>

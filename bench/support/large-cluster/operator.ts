@@ -4,6 +4,9 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
+import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
+import { withHost } from '../../../src/cli/local-kobe/held-leases.ts'
+import { refOf } from '../../../src/kube/client/request-path.ts'
 import { stateDirAt } from '../../../src/operator/start/state-dir.ts'
 import { createTestKobe, type TestKobe } from '../../../test/support/harness/kobe.ts'
 import { NODE, run } from '../../../test/support/run.ts'
@@ -17,6 +20,7 @@ export interface MeasuredOperator extends Pick<TestKobe, 'log' | 'json'> {
   /** Runs a command in a folder that holds these files. @throws if it fails */
   cli(args: readonly string[], files?: Record<string, string>): Promise<void>
   usage(): Promise<Usage>
+  setSoak(soakTime: string): Promise<unknown>
   /** How long each lease has taken to be bound. */
   readonly leaseSeconds: number[]
   readonly leaseErrors: string[]
@@ -60,6 +64,14 @@ export async function startMeasuredOperator(cleanup: AsyncDisposableStack, root:
     leaseSeconds,
     leaseErrors,
     usage: async () => (await json(connect(join(kobe.dir, 'probe.sock')))) as Usage,
+    setSoak: (soakTime) =>
+      withHost(stateDirAt(kobe.stateDir), async (client) => {
+        for (const cluster of (await client.list(MANAGED_CLUSTERS)).items)
+          await client.patch(MANAGED_CLUSTERS, refOf(cluster), {
+            type: 'merge',
+            body: { spec: { pace: { soakTime } } },
+          })
+      }),
     async cli(args, files = {}) {
       for (const [name, content] of Object.entries(files)) writeFileSync(join(kobe.dir, name), content)
       const { code, stdout, stderr } = await run(NODE, [join(root, 'bin', 'kobe.js'), ...args], {

@@ -121,9 +121,11 @@ class StandIn {
   #list({ rows }: Collection, query: URLSearchParams, response: ServerResponse): void {
     this.#hasListed = true
     const node = /spec\.nodeName=(.*)/.exec(query.get('fieldSelector') ?? '')?.[1]
+    const name = /metadata\.name=(.*)/.exec(query.get('fieldSelector') ?? '')?.[1]
+    const chosen = name === undefined ? rows.values() : [rows.get(keyOf(undefined, name)) ?? []].flat()
     const { version, rest } = this.#lists.get(query.get('continue') ?? '') ?? {
       version: this.#version,
-      rest: [...rows.values()].filter((row) => node === undefined || row.node === node).map(({ json }) => json),
+      rest: [...chosen].filter((row) => node === undefined || row.node === node).map(({ json }) => json),
     }
     const items = rest.slice(0, Number(query.get('limit') ?? rest.length))
     const next = items.length < rest.length ? randomUUID() : undefined
