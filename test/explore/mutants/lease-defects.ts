@@ -268,7 +268,7 @@ const TEAM_DEFECTS: readonly PlantedDefect[] = [
     file: `${CORE}/pending.ts`,
     find: 'if (place.length > 0) return',
     replace: 'if (place.length < 0) return',
-    worlds: ['lease-team-race'],
+    worlds: ['leases-team-lag'],
   },
   {
     name: 'an ended lease keeps its place while it is kept for reading',
