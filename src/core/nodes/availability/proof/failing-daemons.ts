@@ -75,8 +75,9 @@ const lostAfterChange = memoize((facts: RunFacts): LostDaemon[] =>
     .filter((lost) => facts.profile.fate === 'Returns' || podsOf(facts, lost).length > 0),
 )
 
-const failing = (facts: RunFacts): LostDaemon[] =>
-  lostAfterChange(facts).filter((lost) => podsOf(facts, lost).some((pod) => failureOf(pod, facts.now)))
+const failing = memoize((facts: RunFacts): LostDaemon[] =>
+  lostAfterChange(facts).filter((lost) => podsOf(facts, lost).some((pod) => failureOf(pod, facts.now))),
+)
 
 /** Returns a problem, which keeps any node from beginning or going down, while a DaemonSet's pod fails after the change. */
 export const failingDaemonsProblem = (facts: RunFacts): Problem | undefined => problemOfDaemons(facts, failing(facts))
