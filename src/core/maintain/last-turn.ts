@@ -6,6 +6,7 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { parseJson } from '../../base/parse-json.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { blamedNodes } from '../nodes/state/suspect.ts'
 import { sameStatus } from '../status-equality.ts'
@@ -40,12 +41,8 @@ function isTurn({ time, seconds, run, user, reason = '', cause = '', succeededAt
 }
 
 const parsed = memoize(({ metadata }: Node): { readonly turn?: LastTurn } => {
-  try {
-    const turn: LastTurn = JSON.parse(metadata.annotations?.[Annotation.lastMaintenance] ?? '{}')
-    return isTurn(turn) ? { turn } : {}
-  } catch {
-    return {}
-  }
+  const turn = parseJson(metadata.annotations?.[Annotation.lastMaintenance] ?? '{}') as LastTurn | null | undefined
+  return turn && isTurn(turn) ? { turn } : {}
 })
 
 export const lastTurnOf = (node: Node): LastTurn | undefined => parsed(node).turn

@@ -5,6 +5,7 @@
 
 import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
+import { parseJson } from '../../base/parse-json.ts'
 
 export interface RunRequest {
   /** A random ID, by which the run acknowledges the request. */
@@ -35,13 +36,12 @@ const isRequest = (value: Partial<RunRequest> | null): boolean =>
 export function requestsOf(lease: Pick<CoordinationLease, 'metadata'> | undefined): RunRequests {
   const text = lease?.metadata.annotations?.[Annotation.runRequests]
   if (text === undefined) return { freezes: [] }
-  try {
-    const requests: RunRequests = JSON.parse(text)
-    const isValid = requests.freezes.every(isRequest) && (requests.cancel === undefined || isRequest(requests.cancel))
-    return isValid ? requests : { freezes: [UNREADABLE] }
-  } catch {
-    return { freezes: [UNREADABLE] }
-  }
+  const requests = parseJson(text) as RunRequests | null | undefined
+  const isValid =
+    Array.isArray(requests?.freezes) &&
+    requests.freezes.every(isRequest) &&
+    (requests.cancel === undefined || isRequest(requests.cancel))
+  return isValid ? requests : { freezes: [UNREADABLE] }
 }
 
 /** Returns who has made the request, and why. */
