@@ -2,7 +2,7 @@
 
 import type { Node } from '../../api/builtin/node.ts'
 import { hasSucceeded } from './command-stage.ts'
-import { isSuspectOfRun } from './node-changes.ts'
+import { suspectsOfRun } from './node-changes.ts'
 import { type CommandRecord, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
 
 /** Returns the nodes whose command has succeeded with other arguments. A command without a digest counts as the same. */
@@ -19,7 +19,7 @@ export const nodesLeftWithOtherCommand = (record: RunRecord): string[] =>
 
 /** Returns the record in which those nodes are due again. A suspect node is left for a person to decide about. */
 export function withChangedCommand(record: RunRecord, nodes: readonly Node[]): RunRecord {
-  const suspects = new Set(nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name))
+  const suspects = new Set(suspectsOfRun(nodes))
   const present = new Set(nodes.map(({ metadata }) => metadata.name))
   const due = new Set(
     nodesWithOtherCommand(record).filter(

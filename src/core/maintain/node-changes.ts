@@ -169,6 +169,9 @@ export function nodeChanges(record: RunRecord, nodes: readonly Node[]): NodeChan
 /** Whether a run has cordoned the node because its command has probably broken it. */
 export const isSuspectOfRun = (node: Node): boolean => suspicionOf(node, MAINTENANCE_OWNER) === 'Cordoned'
 
+export const suspectsOfRun = (nodes: readonly Node[]): string[] =>
+  nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
+
 /** Returns the finished nodes that their command has probably broken. The user may run the command for these nodes again. */
 export function doubtedNodes({ cluster, commands }: RunRecord, nodes: readonly Node[]): string[] {
   const suspects = nodes.filter((node) => suspicionOf(node, MAINTENANCE_OWNER)).map(({ metadata }) => metadata.name)

@@ -11,7 +11,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { after } from '../nodes/state/lifetimes.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
 import { failuresOf, withFailures, withNextTurns } from './failures.ts'
-import { currentBootId, idOf, isChosen, isSubjectOf, isSuspectOfRun, nodesByName } from './node-changes.ts'
+import { currentBootId, idOf, isChosen, isSubjectOf, nodesByName, suspectsOfRun } from './node-changes.ts'
 import {
   type CommandRecord,
   finishedCount,
@@ -168,10 +168,7 @@ function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: stri
  */
 export function interruptedTest(record: RunRecord, nodes: readonly Node[]): Suspicion | undefined {
   const { suspicion } = record.cluster?.operation ?? {}
-  const suspects = nodes
-    .filter(isSuspectOfRun)
-    .map(({ metadata }) => metadata.name)
-    .filter((name) => !isSkipped(record, name))
+  const suspects = suspectsOfRun(nodes).filter((name) => !isSkipped(record, name))
   const isTested = (name: string): boolean =>
     suspicion?.nodes.includes(name) === true && (!!record.options.retirement || isFinished(record.commands.get(name)))
   if (suspicion === undefined || suspects.length === 0 || !suspects.every(isTested)) return undefined

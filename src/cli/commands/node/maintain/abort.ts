@@ -4,7 +4,7 @@ import { CONFIG_MAPS } from '../../../../api/builtin/core.ts'
 import type { Node } from '../../../../api/builtin/node.ts'
 import { deletePlaceholders } from '../../../../controllers/node-operation/placeholders.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
-import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { isSuspectOfRun, suspectsOfRun } from '../../../../core/maintain/node-changes.ts'
 import type { RunEnd } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../../../../core/maintain/record.ts'
 import { watchedBy } from '../../../../core/maintain/unsettled-change.ts'
@@ -66,7 +66,7 @@ function leftoversOf(
   }
   if (request.verb === 'retire')
     return { ...ofPods, unverified: [], ...nodesToGiveBack(request.selection.selector, record, nodes) }
-  const suspects = [...nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name), ...broken]
+  const suspects = [...suspectsOfRun(nodes), ...broken]
   const unverified = (record ? watchedBy(record) : [])
     .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)) && !suspects.includes(name))
     .map(({ name }) => name)

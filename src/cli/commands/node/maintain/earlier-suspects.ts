@@ -1,7 +1,7 @@
 /** Keeps a run of `kobe node maintain` from spreading a change past a node that an earlier, aborted run has left as suspect. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
-import { assumedDone, isChosen, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { assumedDone, isChosen, isSuspectOfRun, suspectsOfRun } from '../../../../core/maintain/node-changes.ts'
 import { isSkipped, type RunRecord } from '../../../../core/maintain/record.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { usageError } from '../../../user-error.ts'
@@ -24,10 +24,9 @@ export function acceptedSuspects({ assumeDone }: MaintainRequest, nodes: readonl
 export function refuseEarlierSuspects(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
   const isTaken = (name: string): boolean =>
     isChosen(record, name) && (!request.isScheduled || request.retry.includes(name))
-  const suspects = nodes
-    .filter(isSuspectOfRun)
-    .map(({ metadata }) => metadata.name)
-    .filter((name) => !record.commands.has(name) && !isSkipped(record, name) && !isTaken(name))
+  const suspects = suspectsOfRun(nodes).filter(
+    (name) => !record.commands.has(name) && !isSkipped(record, name) && !isTaken(name),
+  )
   if (suspects.length === 0 || record.options.retirement || record.options.drill) return
   const options = suspects.map((name) => `--node ${name}`).join(' ')
   throw refusal(

@@ -16,7 +16,7 @@ import {
   withFinishedNodes,
 } from '../../../../core/maintain/command-stage.ts'
 import { setAsideNodes } from '../../../../core/maintain/failures.ts'
-import { isSuspectOfRun, type NodeChanges, nodeChanges } from '../../../../core/maintain/node-changes.ts'
+import { isSuspectOfRun, type NodeChanges, nodeChanges, suspectsOfRun } from '../../../../core/maintain/node-changes.ts'
 import { withLastPart } from '../../../../core/maintain/parts.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
@@ -117,7 +117,7 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
   const resumable = !isFinal || unreleased.length > 0
   if (!resumable) await store.remove()
   const changes = changesOf(record, nodes, ended?.phase === 'Succeeded' && !resumable)
-  const suspects = ended?.result?.suspects ?? nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
+  const suspects = ended?.result?.suspects ?? suspectsOfRun(nodes)
   const { done = [], notDone = [] } = Object.groupBy(
     (record.nodes ?? []).filter((name) => !changes.vanished.includes(name)),
     (name) =>
