@@ -29,6 +29,8 @@ const tooMany = (limit: number, what: string): string =>
 export const MAX_YAML_DOCUMENTS = 200_000
 export const TOO_MANY_DOCUMENTS = tooMany(MAX_YAML_DOCUMENTS, 'documents')
 
+const TOO_MANY_TOKENS = tooMany(MAX_YAML_TOKENS, 'lines and YAML tokens')
+
 /** The lexer's markers for the start of a document, the end of a broken flow collection, and a scalar. They are not part of the text. */
 const MARKER = { document: '\x02', flowEnd: '\x18', scalar: '\x1f' }
 
@@ -93,12 +95,15 @@ class YamlShape {
 }
 
 /**
- * Returns the first limit that a YAML text passes. It takes the tokens of the `yaml` library's `Lexer`, which needs no
+ * Returns the first limit that a YAML text passes. It uses the `yaml` library's `Lexer`, which needs no
  * memory and knows that a bracket in a quoted or block scalar is only text.
  */
-export function yamlExcess(tokens: Iterable<string>): Excess | undefined {
+export function yamlExcess(text: string, lexer: { lex(text: string): Iterable<string> }): Excess | undefined {
+  // Each line counts as a token, and the lexer would take seconds to reach the limit in a file of blank lines.
+  const offset = offsetOfLineBreak(text, MAX_YAML_TOKENS + 1)
+  if (offset !== undefined) return { offset, problem: TOO_MANY_TOKENS }
   const shape = new YamlShape()
-  for (const token of tokens) {
+  for (const token of lexer.lex(text)) {
     const { offset } = shape
     shape.take(token)
     const problem = yamlProblem(shape)
@@ -110,7 +115,16 @@ export function yamlExcess(tokens: Iterable<string>): Excess | undefined {
 function yamlProblem({ depth, items, tokens }: YamlShape): string | undefined {
   if (depth > MAX_NESTING) return TOO_DEEP
   if (items > MAX_YAML_ITEMS) return tooMany(MAX_YAML_ITEMS, 'keys and list entries')
-  return tokens > MAX_YAML_TOKENS ? tooMany(MAX_YAML_TOKENS, 'lines and YAML tokens') : undefined
+  return tokens > MAX_YAML_TOKENS ? TOO_MANY_TOKENS : undefined
+}
+
+function offsetOfLineBreak(text: string, nth: number): number | undefined {
+  let offset = -1
+  for (let count = 0; count < nth; count += 1) {
+    offset = text.indexOf('\n', offset + 1)
+    if (offset < 0) return undefined
+  }
+  return offset
 }
 
 /** Returns the first limit that a JSON text passes. Invalid JSON is left to the parser. */

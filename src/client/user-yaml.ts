@@ -41,7 +41,7 @@ async function yamlDocuments(file: UserFile): Promise<Document.Parsed[]> {
   // The size is checked here too, because a file that is only searched is read with a larger limit.
   if (file.text.length > MAX_FILE_BYTES) throw tooLarge(file.name, MAX_FILE_BYTES)
   const { isScalar, Lexer, parseAllDocuments } = await import('yaml')
-  refuseExcess(file, yamlExcess(new Lexer().lex(file.text)))
+  refuseExcess(file, yamlExcess(file.text, new Lexer()))
   // `uniqueKeys` is off because the library's check takes quadratic time.
   const documents = parseAllDocuments(file.text, { prettyErrors: false, merge: true, uniqueKeys: false })
   const [error] = documents.flatMap(({ errors }) => errors)

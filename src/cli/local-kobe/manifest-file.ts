@@ -40,7 +40,7 @@ export async function findManifests(file: UserFile, kinds: readonly string[]): P
   if (sizeOf(documents) > MAX_FILE_BYTES) throw tooLarge(what, MAX_FILE_BYTES, 'leave the other kinds out of the List')
   // The documents are parsed one by one, so the limit on items is also checked for all of them together.
   const { Lexer } = await import('yaml')
-  const excess = documents.length > 1 && yamlExcess(new Lexer().lex(documents.map(({ text }) => text).join('')))
+  const excess = documents.length > 1 && yamlExcess(documents.map(({ text }) => text).join(''), new Lexer())
   if (excess) throw new KobeError('config', `${what} ${excess.problem}`, { fix: 'check that it is the right file' })
   return (await Promise.all(documents.map(parseManifests)))
     .flat()

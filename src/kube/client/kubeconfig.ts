@@ -40,7 +40,7 @@ function named(config: Fields, list: string, name: string | undefined, part: str
 export function parseKubeconfig(source: KubeconfigSource): Fields {
   // kubectl also takes a lone carriage return for the end of a line.
   const content = source.text.replace(/\r\n?/g, '\n')
-  const excess = yamlExcess(new Lexer().lex(content))
+  const excess = yamlExcess(content, new Lexer())
   if (excess !== undefined) {
     throw new KubeconfigError(
       `kubeconfig: it ${excess.problem} (${lineAt(content, excess.offset)}): check that it is the right file`,
