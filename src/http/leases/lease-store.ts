@@ -10,8 +10,8 @@ import { createObjectStore, type ObjectStore, type ObjectStoreDeps } from '../se
 
 export interface LeaseStore extends ObjectStore<ClusterLease> {
   /** Returns the leases of the caller whose `ownerKey` is `key`. */
-  ofRequester(key: string): ClusterLease[]
-  ofPool(pool: string): ClusterLease[]
+  ofRequester(key: string): readonly ClusterLease[]
+  ofPool(pool: string): readonly ClusterLease[]
   /**
    * Returns the resourceVersion that the cache has reached, or '' if it is unknown. The store has every lease that
    * existed at that version and still exists.
@@ -37,7 +37,7 @@ export function createLeaseStore(deps: ObjectStoreDeps<ClusterLease> & { readonl
   const store = createObjectStore(deps)
   const indexBy = (index: string, keyOf: (lease: ClusterLease) => string) => {
     cache.addIndex(index, (lease) => (lease.metadata.namespace === namespace ? [keyOf(lease)] : []))
-    return (key: string): ClusterLease[] => cache.byIndex(index, key)
+    return (key: string): readonly ClusterLease[] => cache.byIndex(index, key)
   }
   const deleted = new LRUCache<string, true>({ maxSize: MAX_DELETIONS, sizeCalculation: () => 1 })
   const unsubscribe = cache.on(({ type, object }) => {

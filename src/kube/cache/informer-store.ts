@@ -46,6 +46,8 @@ function slim<T extends KubeObject>(object: T): T {
 class Index<T> {
   readonly #objects = new Map<string, Map<string, T>>()
   readonly #valuesOf: IndexFunction<T>
+  /** The cached results of `get`. Without them, reconciling each of the n objects under one value would copy n squared entries. */
+  readonly #lists = new Map<string, readonly T[]>()
   /** The cached result of `groups`, and the index values whose objects have changed since it was computed. */
   #grouped: { readonly groups: ReadonlyMap<string, readonly T[]>; readonly changed: Set<string> } | undefined
 
@@ -75,6 +77,7 @@ class Index<T> {
   }
 
   #touch(value: string): void {
+    this.#lists.delete(value)
     // Drop the cached groups once more values have changed than the index has. Otherwise `changed` would grow without
     // limit while nobody calls `groups`.
     if ((this.#grouped?.changed.add(value).size ?? 0) > this.#objects.size) this.#grouped = undefined
@@ -91,8 +94,12 @@ class Index<T> {
     return groups
   }
 
-  get(value: string): T[] {
-    return [...(this.#objects.get(value)?.values() ?? [])]
+  get(value: string): readonly T[] {
+    const objects = this.#objects.get(value)
+    if (objects === undefined) return []
+    const list = this.#lists.get(value) ?? [...objects.values()]
+    this.#lists.set(value, list)
+    return list
   }
 }
 
@@ -129,7 +136,7 @@ export class InformerStore<T extends KubeObject> {
     return [...this.#own.values()].filter(({ isDeleted }) => !isDeleted).map(({ object }) => object)
   }
 
-  byIndex(name: string, value: string): T[] {
+  byIndex(name: string, value: string): readonly T[] {
     return this.#index(name).get(value)
   }
 

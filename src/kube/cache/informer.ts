@@ -68,7 +68,7 @@ export interface Informer<T extends KubeObject> {
    * Returns the objects that have `value` in an index.
    * @throws RangeError if the index was not declared.
    */
-  byIndex(index: string, value: string): Readonly<T>[]
+  byIndex(index: string, value: string): readonly Readonly<T>[]
   /** Declares an index, or replaces the one of that name. */
   addIndex(index: string, valuesOf: IndexFunction<T>): void
   /** Records the response to a create, an update or an uncached read. Reads return that version until the watch has caught up. */
@@ -155,7 +155,7 @@ class CachingInformer<T extends KubeObject> implements Informer<T> {
     return this.#store.groups(index)
   }
 
-  byIndex(index: string, value: string): Readonly<T>[] {
+  byIndex(index: string, value: string): readonly Readonly<T>[] {
     return this.#store.byIndex(index, value)
   }
 

@@ -91,7 +91,7 @@ export interface OperatorWorld extends AsyncDisposable {
   pool(name: string): ClusterPool | undefined
   lease(name: string): ClusterLease | undefined
   instance(name: string): ClusterInstance | undefined
-  members(pool: string): ClusterInstance[]
+  members(pool: string): readonly ClusterInstance[]
   /** Returns the pool's members in this phase. */
   inPhase(pool: string, phase: string): ClusterInstance[]
   /** Resolves when the pool has exactly `size` members and all of them are Ready. */
