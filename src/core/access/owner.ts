@@ -1,5 +1,6 @@
 /** Derives the key that identifies a lease's owner. Quotas, the queue order, listings and stored diagnostics all use this key. */
 import type { ClusterLease, Requester } from '../../api/v1alpha1/cluster-lease.ts'
+import { memoize } from '../../base/memoize.ts'
 
 /**
  * Returns the same key for the same principal. The key includes the policy, because two policies may both have an identity `ci`, and
@@ -8,7 +9,8 @@ import type { ClusterLease, Requester } from '../../api/v1alpha1/cluster-lease.t
 export const ownerKey = ({ type, identity }: Pick<Requester, 'type' | 'identity'>): string =>
   `${splitType(type).policyName}/${identity}`
 
-export const ownerOf = ({ spec }: ClusterLease): string => ownerKey(spec.requester)
+/** It is memoized, as `teamOf` is, because every assignment looks up each lease of a queue by these keys. */
+export const ownerOf = memoize(({ spec }: ClusterLease): string => ownerKey(spec.requester))
 
 /**
  * Returns the same key for the same team. A named team spans policies, so that its people and its CI jobs share one
@@ -17,7 +19,7 @@ export const ownerOf = ({ spec }: ClusterLease): string => ownerKey(spec.request
 export const teamKey = (requester: Pick<Requester, 'type' | 'identity' | 'team'>): string =>
   requester.team === undefined ? ownerKey(requester) : `/${requester.team}`
 
-export const teamOf = ({ spec }: ClusterLease): string => teamKey(spec.requester)
+export const teamOf = memoize(({ spec }: ClusterLease): string => teamKey(spec.requester))
 
 /** Returns the name of a lease's team as people read it. */
 export const teamNameOf = ({ spec: { requester } }: ClusterLease): string => requester.team ?? requester.identity

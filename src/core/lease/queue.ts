@@ -9,6 +9,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { memoize } from '../../base/memoize.ts'
 import { ownerOf, teamOf } from '../access/owner.ts'
 import { phaseOf } from './lease-state.ts'
 
@@ -60,53 +61,62 @@ function isPlacedByTurn(lease: ClusterLease): boolean {
   return isQueued(lease) && positionOf(lease) > 0 && reason !== Reason.TeamLimit && reason !== Reason.ClientSilent
 }
 
+/** A queued lease with the keys that it is sorted by. They are read once, because a long queue is sorted for every free member. */
 interface Waiting {
   readonly lease: ClusterLease
-  /** The lease's `creationTimestamp`, whose fixed format can be sorted as text. */
-  readonly createdAt: string
+  readonly team: string
+  readonly owner: string
+  readonly priority: number
+  /** Sorts oldest first, as text. Timestamps have only whole seconds, so the name follows, to give every reconcile the same order. */
+  readonly age: string
 }
+
+const toWaiting = memoize(
+  (lease: ClusterLease): Waiting => ({
+    lease,
+    team: teamOf(lease),
+    owner: ownerOf(lease),
+    priority: lease.spec.priority,
+    age: `${lease.metadata.creationTimestamp ?? ''} ${lease.metadata.name}`,
+  }),
+)
 
 export function queueOrder(pending: readonly ClusterLease[], lastServed: LastServed = new Map()): ClusterLease[] {
-  const oldestFirst = pending
-    .filter(isQueued)
-    .map((lease) => ({ lease, createdAt: createdAt(lease) }))
-    .sort(byAge)
-  const teams = Map.groupBy(oldestFirst, ({ lease }) => teamOf(lease))
-  const withinTeams = [...teams.values()].flatMap((team) => inTurns(team, ownerOf, lastServed))
-  return inTurns(withinTeams, teamOf, lastServed).map(({ lease }) => lease)
+  const byPriority = Map.groupBy(pending.filter(isQueued).map(toWaiting), ({ priority }) => priority)
+  const withinTeam = (team: readonly Waiting[]): Waiting[] => inTurns(team, 'owner', lastServed, oldestFirst)
+  return [...byPriority]
+    .sort(([left], [right]) => right - left)
+    .flatMap(([, leases]) => inTurns(leases, 'team', lastServed, withinTeam))
+    .map(({ lease }) => lease)
 }
 
-/** Sorts leases by priority, and then so that the parties of `partyOf` take turns. Each party's leases keep their order. */
+/** Sorts leases into rounds, in each of which every party has one turn. `lineUp` orders the leases of one party. */
 function inTurns(
   leases: readonly Waiting[],
-  partyOf: (lease: ClusterLease) => string,
+  party: 'team' | 'owner',
   lastServed: LastServed,
+  lineUp: (leases: readonly Waiting[]) => Waiting[],
 ): Waiting[] {
-  const turns = new Map<string, number>()
-  return leases
-    .map(({ lease, createdAt }) => {
-      const party = partyOf(lease)
-      const key = `${lease.spec.priority}\n${party}`
-      const turn = turns.get(key) ?? 0
-      turns.set(key, turn + 1)
-      return { lease, createdAt, turn, servedAt: lastServed.get(party) ?? Number.NEGATIVE_INFINITY }
-    })
-    .sort(
-      (left, right) =>
-        right.lease.spec.priority - left.lease.spec.priority ||
-        left.turn - right.turn ||
-        compare(left.servedAt, right.servedAt) ||
-        byAge(left, right),
-    )
+  const rounds: { readonly waiting: Waiting; readonly servedAt: number }[][] = []
+  for (const [name, own] of Map.groupBy(leases, (waiting) => waiting[party])) {
+    const servedAt = lastServed.get(name) ?? Number.NEGATIVE_INFINITY
+    for (const [turn, waiting] of lineUp(own).entries()) {
+      rounds[turn] ??= []
+      rounds[turn].push({ waiting, servedAt })
+    }
+  }
+  return rounds.flatMap((round) =>
+    round
+      .sort((left, right) => compare(left.servedAt, right.servedAt) || byAge(left.waiting, right.waiting))
+      .map(({ waiting }) => waiting),
+  )
 }
 
-/** Sorts leases oldest first. Timestamps have only whole seconds, so ties are broken by name to give every reconcile the same order. */
-const byAge = (left: Waiting, right: Waiting): number =>
-  compare(left.createdAt, right.createdAt) || compare(left.lease.metadata.name, right.lease.metadata.name)
+const byAge = (left: Waiting, right: Waiting): number => compare(left.age, right.age)
+
+const oldestFirst = (leases: readonly Waiting[]): Waiting[] => leases.toSorted(byAge)
 
 const compare = <T extends number | string>(left: T, right: T): number => (left === right ? 0 : left < right ? -1 : 1)
-
-const createdAt = ({ metadata }: ClusterLease): string => metadata.creationTimestamp ?? ''
 
 /**
  * Returns the position to write to `status.queuePosition`. It is exact for the first three leases. Further back it changes only when it has
