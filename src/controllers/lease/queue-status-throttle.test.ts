@@ -31,6 +31,20 @@ describe('the status of a queued lease', () => {
     expect(throttle.holdMs(lease, planned)).toBe(ms)
   })
 
+  it('is written at a moment of its own when hundreds of requests came together', () => {
+    const throttle = createQueueStatusThrottle(new FakeClock())
+    const leases = Array.from({ length: 600 }, (_, index) => {
+      const lease = leaseAt(400 + index)
+      return { ...lease, metadata: { ...lease.metadata, uid: `uid-${index}` } }
+    })
+    for (const lease of leases) throttle.recordWrite(lease)
+    const bySecond = Map.groupBy(leases, (lease) => Math.ceil(throttle.holdMs(lease, lease.status) / 1_000))
+    expect([...bySecond.keys()].sort((left, right) => left - right)).toEqual(
+      Array.from({ length: 30 }, (_, at) => at + 1),
+    )
+    expect(new Set([...bySecond.values()].map(({ length }) => length))).toEqual(new Set([20]))
+  })
+
   it('is written after the pause, and at once if none was written before', async () => {
     const clock = new FakeClock()
     const throttle = createQueueStatusThrottle(clock)

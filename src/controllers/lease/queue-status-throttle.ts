@@ -19,25 +19,40 @@ const FAR_BACK = 100
 const PER_PLACE_MS = 100
 const MAX_DELAY_MS = 30_000
 
+interface LastWrite {
+  readonly at: number
+  /** The lease's moment within each period of `MAX_DELAY_MS`. */
+  readonly slotMs: number
+}
+
 export function createQueueStatusThrottle(clock: Pick<Clock, 'monotonic'>): QueueStatusThrottle {
-  const writtenAt = new Map<string, number>()
+  const written = new Map<string, LastWrite>()
+  let slots = 0
   return {
     holdMs(lease, planned) {
-      const at = writtenAt.get(lease.metadata.uid)
-      if (at === undefined || !isMinorUpdate(lease, planned)) return 0
-      return Math.max(0, at + pauseOf(planned.queuePosition) - clock.monotonic())
+      const last = written.get(lease.metadata.uid)
+      if (last === undefined || !isMinorUpdate(lease, planned)) return 0
+      return Math.max(0, dueAt(last, planned.queuePosition) - clock.monotonic())
     },
     recordWrite: ({ metadata }) => {
-      writtenAt.set(metadata.uid, clock.monotonic())
+      const slotMs = written.get(metadata.uid)?.slotMs ?? (slots++ * PER_PLACE_MS) % MAX_DELAY_MS
+      written.set(metadata.uid, { at: clock.monotonic(), slotMs })
     },
     forget: (uid) => {
-      writtenAt.delete(uid)
+      written.delete(uid)
     },
   }
 }
 
-const pauseOf = (position: number): number =>
-  position <= FIRST ? 0 : Math.min(MAX_DELAY_MS, (position - FIRST) * PER_PLACE_MS)
+/**
+ * Returns when a lease may be written next. Leases at the longest delay each have their own moment in every period of
+ * that length. Otherwise hundreds of requests that came together would be written together, and delay bindings.
+ */
+function dueAt({ at, slotMs }: LastWrite, position: number): number {
+  const pause = (position - FIRST) * PER_PLACE_MS
+  if (pause < MAX_DELAY_MS) return at + pause
+  return slotMs + (Math.floor((at - slotMs) / MAX_DELAY_MS) + 1) * MAX_DELAY_MS
+}
 
 /**
  * Reports whether an update may be throttled. A worse position is written at once, except far back in the queue, where
