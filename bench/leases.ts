@@ -90,7 +90,7 @@ const besideTeams = <T>(figures: Readonly<Record<string, T>>): Record<string, T>
 const BOUNDS: Readonly<Record<string, Bound>> = {
   ...LOAD_BOUNDS,
   burstMs: { ratio: 1.1 },
-  ...besideTeams({ ...LOAD_BOUNDS, readyToBoundP99Ms: { value: 100 } }),
+  ...besideTeams({ ...LOAD_BOUNDS, queueWrites: {}, readyToBoundP99Ms: { value: 100 } }),
 }
 
 function figuresOf(printed: unknown): Record<string, number> {
@@ -98,7 +98,11 @@ function figuresOf(printed: unknown): Record<string, number> {
   return {
     ...figuresOfLoad(load),
     burstMs: burst.tookMs,
-    ...besideTeams({ ...figuresOfLoad(teams.load), readyToBoundP99Ms: teams.readyToBoundMs.p99 }),
+    ...besideTeams({
+      ...figuresOfLoad(teams.load),
+      queueWrites: teams.load.queueWrites,
+      readyToBoundP99Ms: teams.readyToBoundMs.p99,
+    }),
   }
 }
 

@@ -5,6 +5,7 @@
  */
 import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../src/api/v1alpha1/resources.ts'
+import { createInformer } from '../../src/kube/cache/informer.ts'
 import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-kobe.ts'
 import { NAMESPACE, type OperatorFigures } from '../../test/support/fake-kobe/figures.ts'
 import { warmUp } from '../../test/support/fake-kobe/warm-up.ts'
@@ -37,6 +38,7 @@ export async function measureWarmLoad(kobe: FakeKobe, operator: FakeOperator, lo
   await untilNoneIsLeft(kobe)
   await kobe.makePool(POOL, { scaling: { minReady: warm, maxClusters: churn ? 4 * warm : warm + SPARE } })
   await kobe.untilReady(POOL, warm, 300_000)
+  const queueWritesOf = await countQueueWrites(kobe)
   const hostBefore = await kobe.hostCpuMs()
   const cpuBefore = (await operator.figures()).cpuMs
   const shareOf = await measureShare(async () => (await kobe.hostCpuMs()) + (await operator.figures()).cpuMs)
@@ -57,16 +59,18 @@ export async function measureWarmLoad(kobe: FakeKobe, operator: FakeOperator, lo
   if (!churn) await Promise.all(asked.map(({ id }) => release(operator, id)))
   await untilNoneIsLeft(kobe)
   const last = await operator.figures()
+  const queueWrites = queueWritesOf()
   const releaseCpu = last.cpuMs - figures.cpuMs + (await kobe.hostCpuMs()) - hostBefore - cpu.host
   const whole = merge(figures, last)
   const postMs = asked.flatMap(({ ms }) => ms ?? [])
-  const { perLease, byKind } = writesPer(whole, count)
+  const { perLease, byKind } = writesPer(whole, count, queueWrites)
   return {
     leases: count,
     perSecond: Math.round((count / took) * 1e4) / 10,
     refused: count - postMs.length,
     postToKubeconfigMs: { ...summarize(postMs), ...(churn ? {} : { bounds: { p50: 30, p99: 150 } }) },
     writesPerLease: { ...perLease, bound: { lease: 6 } },
+    queueWrites,
     writesByKind: byKind,
     readsByKind: whole.read,
     eventLoopDelayMs: { ...rounded(figures.loopDelayMs), bound: { p99: 50 } },
@@ -75,6 +79,28 @@ export async function measureWarmLoad(kobe: FakeKobe, operator: FakeOperator, lo
     operatorCpuMsPerLease: Math.round((cpu.operator / count) * 10) / 10,
     // Operator and host together, with the members that are destroyed and created until the last lease is gone.
     cpuMsPerRelease: Math.round((releaseCpu / count) * 10) / 10,
+  }
+}
+
+/** Waits until the members that a load without churn has used are replaced, which would slow down the next measurement. */
+export const untilRefilled = (kobe: FakeKobe, { rate, seconds }: Load): Promise<void> =>
+  kobe.untilReady(POOL, rate * seconds + SPARE, 300_000)
+
+/** Counts the updates of the leases that wait beside the load, until the returned function is called. */
+async function countQueueWrites({ client }: FakeKobe): Promise<() => number> {
+  const end = new AbortController()
+  const queued = createInformer(client, CLUSTER_LEASES, {
+    namespace: NAMESPACE,
+    labelSelector: `${Label.profile}=queue`,
+  })
+  await queued.start(end.signal)
+  let writes = 0
+  queued.on(({ type }) => {
+    if (type === 'MODIFIED') writes += 1
+  })
+  return () => {
+    end.abort()
+    return writes
   }
 }
 
@@ -116,8 +142,11 @@ function sum(left: Readonly<Record<string, number>>, right: Readonly<Record<stri
 
 const LEASE_WRITES = /ClusterLease|ConfigMap|Secret/
 
-/** `lease` counts the writes for a lease, including its binding and token. The rest are for replacing its member. */
-function writesPer({ written }: Pick<OperatorFigures, 'written'>, count: number) {
+/**
+ * `lease` counts the writes for a lease, including its binding and token. The rest are for replacing its member, and for
+ * the positions of the leases that wait beside the load.
+ */
+function writesPer({ written }: Pick<OperatorFigures, 'written'>, count: number, queueWrites: number) {
   const per = (choose: (kind: string) => boolean) => {
     const sum = Object.entries(written).reduce((total, [kind, times]) => total + (choose(kind) ? times : 0), 0)
     return Math.round((sum / count) * 10) / 10
@@ -127,7 +156,7 @@ function writesPer({ written }: Pick<OperatorFigures, 'written'>, count: number)
   const tokens = Math.max(count, (written['create Secret'] ?? 0) - members)
   // One of the writes on an instance is the reservation.
   const own = per((kind) => LEASE_WRITES.test(kind) && kind !== 'create Secret')
-  const lease = Math.round((own + 1 + tokens / count) * 10) / 10
+  const lease = Math.round((own + 1 + (tokens - queueWrites) / count) * 10) / 10
   return {
     perLease: {
       lease,

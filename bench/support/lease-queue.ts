@@ -9,7 +9,7 @@ import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-k
 import { NAMESPACE } from '../../test/support/fake-kobe/figures.ts'
 import { warmUp } from '../../test/support/fake-kobe/warm-up.ts'
 import { eventually } from '../../test/support/run.ts'
-import { type Load, measureWarmLoad } from './lease-load.ts'
+import { type Load, measureWarmLoad, untilRefilled } from './lease-load.ts'
 import { until } from './open-loop.ts'
 import { summarize } from './statistics.ts'
 
@@ -74,6 +74,7 @@ export async function measureTeams(kobe: FakeKobe, operator: FakeOperator, load:
     if (refused !== undefined) throw new Error(`a request was refused: ${JSON.stringify(refused.body)}`)
   }
   const beside = await measureWarmLoad(kobe, operator, load)
+  await untilRefilled(kobe, load)
   const bindings = await followBindings(kobe)
   const { steady } = await comeSteadily(kobe, bindings)
   bindings.stop()
