@@ -1,26 +1,64 @@
 /** Lets a generated cluster serve as the world in which a planted defect is searched for. */
 
+import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import type { Exploration } from '../engine/model.ts'
 import { requesting } from './full-nodes.ts'
-import { runScenario } from './run-scenario.ts'
-import { type App, generateScenario, restartOf, type Scenario } from './scenario.ts'
+import type { Verdict } from './observer.ts'
+import { CLUSTER, inWorld, type MessyWorld, runScenario } from './run-scenario.ts'
+import { type App, crowdedWorkers, generateScenario, restartOf } from './scenario.ts'
 
-const web: App = { name: 'web', kind: 'Deployment', replicas: 5 }
+const deployment = (name: string, more: Partial<App>): App => ({ name, kind: 'Deployment', replicas: 1, ...more })
+
+const NEVER_FITS = restartOf({
+  degradesPods: {},
+  apps: [deployment('web', { replicas: 5 }), deployment('huge', { pod: requesting('100') })],
+})
+
+/** The first drain finds the pod down after its first restart. */
+const SECOND_CRASH = restartOf({
+  apps: [deployment('flapping', { on: 1, script: { 'crash-after': '84s' }, flaps: true })],
+})
+
+/** A budget blocks the dead worker, so the first nodes that go are sound ones. */
+const BLOCKED_REPAIR = restartOf(
+  {
+    dead: 5,
+    apps: [
+      ...crowdedWorkers('crowded', 'budgeted'),
+      deployment('kept', { on: 5, blocks: 'all', budget: { name: 'kept', spec: { maxUnavailable: 0 } } }),
+    ],
+  },
+  { operation: 'rotation-without-surge', maxUnavailable: 3 },
+)
+
+const SLOW_STARTS = restartOf(
+  { apps: [deployment('web', { replicas: 5, script: { 'ready-delay': '110s' } })] },
+  { operation: 'rotation' },
+)
+
+async function rotateTwice({ api, operate, verdicts }: MessyWorld): Promise<Verdict[]> {
+  await operate()
+  const [workers] = api.get(MANAGED_CLUSTERS, CLUSTER).spec.nodeGroups
+  api.patch(MANAGED_CLUSTERS, CLUSTER, { spec: { nodeGroups: [{ ...workers, settings: { image: 'v3' } }] } })
+  await operate()
+  return verdicts
+}
 
 /** The clusters that few seeds come close to. */
-const BY_HAND: Readonly<Record<string, Scenario>> = {
-  'with a pod that never fits': restartOf({
-    degradesPods: {},
-    apps: [web, { name: 'huge', kind: 'Deployment', replicas: 1, pod: requesting('100') }],
-  }),
+const BY_HAND: Readonly<Record<string, (trace: (line: string) => void) => Promise<Verdict[]>>> = {
+  'with a pod that never fits': (trace) => runScenario(NEVER_FITS, trace),
+  'with a pod that has just crashed again': (trace) => runScenario(SECOND_CRASH, trace),
+  'whose dead node is blocked': (trace) => runScenario(BLOCKED_REPAIR, trace),
+  'that is rotated twice': (trace) => inWorld(SLOW_STARTS, rotateTwice, trace),
 }
 
 /** Runs the cluster with this title, which is a seed, as in `cluster 38`, or a name from `BY_HAND`. It has a single course, which counts as one state. */
 export async function exploreCluster(model: string): Promise<Exploration> {
   const startedAt = performance.now()
   const trace: string[] = []
+  const note = (line: string): number => trace.push(line)
   const name = model.replace('cluster ', '')
-  const verdicts = await runScenario(BY_HAND[name] ?? generateScenario(Number(name)), (line) => trace.push(line))
+  const verdicts = await (BY_HAND[name]?.(note) ?? runScenario(generateScenario(Number(name)), note))
   return {
     ...{ model, states: 1, transitions: trace.length, depth: trace.length, restingStates: 1, complete: true },
     violations: verdicts.map(({ kind, message }) => ({ rule: kind, message, trace })),

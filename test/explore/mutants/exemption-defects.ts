@@ -32,6 +32,13 @@ export const EXEMPTION_DEFECTS: readonly PlantedDefect[] = [
       "facts.byName.get('auto-1')?.machine?.state === 'Running' ? terminate(scale, 'auto-1', 'm-auto-1') : terminate(scale, entry.name, machine.id))",
       'cluster 2247',
     ],
+    [
+      'a new node goes before its pods are Ready elsewhere, although it has no fault',
+      'run/before-removal',
+      'const isBroken = isSuspect(member) ||',
+      "const isBroken = member.machine?.settings.image === 'v2' || isSuspect(member) ||",
+      'cluster that is rotated twice',
+    ],
   ]),
   ...breaking('N22', [
     [
@@ -40,6 +47,22 @@ export const EXEMPTION_DEFECTS: readonly PlantedDefect[] = [
       '  const work = workOf(facts)\n',
       "  const work = workOf(facts)\n  if (facts.observed.cluster.status.lastError) return fail(facts, { reason: 'PodsNotReady', message: 'no cause' })\n",
       'cluster 843',
+    ],
+    [
+      'an operation stops for a workload, although its evicted pod was down after a restart',
+      'run/plan-next',
+      '  const work = workOf(facts)\n',
+      "  const work = workOf(facts)\n  if (facts.lock.batches) return fail(facts, { reason: 'PodsNotReady', message: 'default/flapping is short' })\n",
+      'cluster with a pod that has just crashed again',
+    ],
+  ]),
+  ...breaking('N26', [
+    [
+      'a successor preempts a protected pod beside a dead node, although it comes from a sound one',
+      'limits/room',
+      'preemption?.harm ? !allowPendingPods :',
+      'preemption?.harm ? false :',
+      'cluster whose dead node is blocked',
     ],
   ]),
   ...breaking('N34', [
