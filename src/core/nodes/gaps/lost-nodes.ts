@@ -4,13 +4,10 @@
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import type { RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
-import type { SchedulingFacts } from '../../placement/model.ts'
 import { isEndpoint, nodeNameOf, podsOn } from '../availability/workloads.ts'
 import { lostNodes } from '../state/leases.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import type { Subject } from './subjects.ts'
-import { subjectsOfPod } from './subjects.ts'
+import { type Subject, subjectKey, subjectsOfPod } from './subjects.ts'
 
 /** A change to a pod. `before` and `after` are each set only if the pod was a Ready endpoint at that point. */
 export interface PodEvent {
@@ -24,8 +21,6 @@ export interface PodEvent {
   readonly isDeleted?: boolean
 }
 
-export const subjectKey = ({ uid, loses }: Subject | RecordedGap): string => `${uid}/${loses}`
-
 export interface BackdatedGaps {
   readonly subject: Subject
   /** The time from which `gaps` apply, in epoch milliseconds. They replace the subject's recorded gaps that began at or after this time. */
@@ -37,11 +32,7 @@ export interface BackdatedGaps {
  * Returns the corrected gaps of each workload or Service that had a Ready pod on a lost node. `history` must reach back
  * to before the loss.
  */
-export function backdatedGaps(
-  facts: RunFacts,
-  scheduling: SchedulingFacts,
-  history: readonly PodEvent[],
-): BackdatedGaps[] {
+export function backdatedGaps(facts: RunFacts, history: readonly PodEvent[]): BackdatedGaps[] {
   const lost = new Map([...lostNodes(facts)].filter(([name]) => facts.byName.get(name)?.node?.ready === false))
   if (lost.size === 0) return []
   const lostAt = (pod: TrimmedPod): number => lost.get(nodeNameOf(pod)) ?? Number.POSITIVE_INFINITY
@@ -53,7 +44,7 @@ export function backdatedGaps(
       ...(after ? [{ pod: after, at, change: 1 }] : []),
     ])
     .flatMap(({ pod, at, change }) =>
-      subjectsOfPod(facts, scheduling, pod).map((subject) => ({
+      subjectsOfPod(facts, pod).map((subject) => ({
         subject,
         change,
         at: Math.min(at, lostAt(pod)),
@@ -66,15 +57,8 @@ export function backdatedGaps(
     const { subject } = losses[0]
     const from = Math.min(...losses.map(({ at }) => at))
     const ready = subject.pods.filter((pod) => isEndpoint(pod) && !lost.has(nodeNameOf(pod))).length
-    return {
-      subject,
-      from,
-      gaps: shortPeriods(
-        own.filter(({ at }) => at >= from),
-        ready,
-        subject.majority ?? 1,
-      ),
-    }
+    const sinceLoss = own.filter(({ at }) => at >= from)
+    return { subject, from, gaps: shortPeriods(sinceLoss, ready, subject.majority ?? 1) }
   })
 }
 

@@ -18,14 +18,16 @@ import { disturbedWorkloads } from '../availability/workload-health.ts'
 import { isEndpoint, isNodeDown, nodeNameOf } from '../availability/workloads.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { bounded } from '../state/stored-lists.ts'
-import { type BackdatedGaps, backdatedGaps, type PodEvent, subjectKey } from './lost-nodes.ts'
+import { type BackdatedGaps, backdatedGaps, type PodEvent } from './lost-nodes.ts'
 import { longestFirst, secondsOf } from './report-gaps.ts'
-import { fateOfStopped, mayBeStopped } from './stopped-owners.ts'
 import {
   endangeredLoadBalancers,
+  fateOfStopped,
   isDismissed,
+  mayBeStopped,
   mayBeStranded,
   type Subject,
+  subjectKey,
   subjectOfGap,
   subjectsOfPod,
   subjectsOfWorkload,
@@ -41,7 +43,7 @@ const instant = (at: number): string => new Date(at).toISOString()
 class Ledger {
   readonly open: Map<string, RecordedGap>
   closed: RecordedGap[]
-  /** The gaps that may be a scale to zero (`stopped-owners.ts`). */
+  /** The gaps that may be a scale to zero (see `mayBeStopped`). */
   readonly stopped: Map<string, RecordedGap>
   readonly #nodes: string[]
   readonly #forecast: GapRecord['forecast']
@@ -121,7 +123,7 @@ export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched)
   const ledger = new Ledger(facts, record)
   replay(facts, scheduling, ledger, events ?? [])
   ledger.reviewStopped(scheduling)
-  for (const backdated of backdatedGaps(facts, scheduling, history)) ledger.backdate(backdated)
+  for (const backdated of backdatedGaps(facts, history)) ledger.backdate(backdated)
   endGapsThatAreOver(facts, scheduling, ledger)
   const suspects = [
     ...cutOffSubjects(facts, scheduling),
@@ -143,17 +145,17 @@ export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched)
 }
 
 /** Returns a change of +1 or -1 for each workload or Service that gains or loses a Ready pod through the event. */
-function stepsOf(facts: RunFacts, scheduling: SchedulingFacts, { at, before, after, isDone, isDeleted }: PodEvent) {
+function stepsOf(facts: RunFacts, { at, before, after, isDone, isDeleted }: PodEvent) {
   const of = (pod: TrimmedPod | undefined, change: number) =>
     pod === undefined
       ? []
-      : subjectsOfPod(facts, scheduling, pod).map((subject) => ({ subject, pod, change, at, isDone, isDeleted }))
+      : subjectsOfPod(facts, pod).map((subject) => ({ subject, pod, change, at, isDone, isDeleted }))
   const bySubject = Map.groupBy([...of(before, -1), ...of(after, 1)], ({ subject }) => subjectKey(subject))
   return [...bySubject.values()].filter(({ length }) => length === 1).flat()
 }
 
 function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, events: readonly PodEvent[]): void {
-  const steps = events.flatMap((event) => stepsOf(facts, scheduling, event))
+  const steps = events.flatMap((event) => stepsOf(facts, event))
   const counts = new Map<string, number>()
   const move = (subject: Subject, change: number): number => {
     const count = (counts.get(subjectKey(subject)) ?? subject.pods.filter(isEndpoint).length) + change
@@ -227,7 +229,7 @@ function cutOffSubjects(facts: RunFacts, scheduling: SchedulingFacts): Subject[]
   const names = new Set(down)
   const subjects = scheduling.pods
     .filter((pod) => names.has(nodeNameOf(pod)) && isEndpoint(pod))
-    .flatMap((pod) => subjectsOfPod(facts, scheduling, pod))
+    .flatMap((pod) => subjectsOfPod(facts, pod))
   return [...new Map(subjects.map((one) => [subjectKey(one), one])).values()].filter(
     ({ pods, majority = 1 }) => pods.filter(isEndpoint).length >= majority,
   )

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { titled } from '../availability/records/interruptions.ts'
 import { momentOf } from '../state/run-facts.ts'
 import { bounded } from '../state/stored-lists.ts'
+import { subjectKey } from './subjects.ts'
 
 export const secondsOf = ({ since, seconds }: RecordedGap, now: number): number =>
   seconds ?? Math.max(1, Math.round((now - momentOf(since, now)) / 1000))
@@ -22,7 +23,7 @@ export const withoutForecast = ({ forecast: _internal, ...record }: GapRecord): 
 /** Joins the parts of one gap. A lost node can split a gap, because the time of its loss is learned in stages. */
 function joined(gaps: readonly RecordedGap[], now: number): RecordedGap[] {
   const byEnd = new Map<string, RecordedGap>()
-  const keyAt = ({ uid, loses }: RecordedGap, at: number): string => `${uid}/${loses}/${at}`
+  const keyAt = (gap: RecordedGap, at: number): string => `${subjectKey(gap)}/${at}`
   for (const gap of gaps.toSorted((a, b) => momentOf(a.since, now) - momentOf(b.since, now))) {
     const start = momentOf(gap.since, now)
     const seconds = secondsOf(gap, now)
@@ -37,12 +38,10 @@ function joined(gaps: readonly RecordedGap[], now: number): RecordedGap[] {
 /** Returns the record to store when an operation ends, with at most `most` gaps. Ongoing gaps are kept first, and then the longest. */
 export function finalGaps(record: GapRecord, now: number, most = MAX_LISTED): GapRecord {
   const all = longestFirst(joined(record.items ?? [], now), now).sort((a, b) => Number(!a.ongoing) - Number(!b.ongoing))
+  const timed = all.map((gap) => ({ ...gap, seconds: secondsOf(gap, now) }))
   return omitUndefined<GapRecord>({
     ...withoutForecast(record),
-    items: bounded(
-      all.map((gap) => ({ ...gap, seconds: secondsOf(gap, now) })),
-      most,
-    ),
+    items: bounded(timed, most),
     omitted: (record.omitted ?? 0) + Math.max(0, all.length - most) || undefined,
   })
 }
@@ -60,15 +59,12 @@ export function describeGaps(record: GapRecord | undefined, now: number): string
   const { items = [], stopped = [], omitted, unwatched = [] } = record ?? {}
   const isImplied = ({ workload, since }: RecordedGap): boolean =>
     items.some((gap) => gap.name === workload && gap.since === since && gap.loses === 'EveryPod')
-  const totals = (loses: RecordedGap['loses']): string[] =>
-    [
-      ...Map.groupBy(
-        items.filter((gap) => gap.loses === loses && !isImplied(gap)),
-        ({ name }) => name,
-      ),
-    ]
+  const totals = (loses: RecordedGap['loses']): string[] => {
+    const listed = items.filter((gap) => gap.loses === loses && !isImplied(gap))
+    return [...Map.groupBy(listed, ({ name }) => name)]
       .sort(([, a], [, b]) => totalSeconds(b, now) - totalSeconds(a, now))
       .map(([name, own]) => `${name} for ${describeLength(own, now)}`)
+  }
   const blind = unwatched.map(({ since, until }) => {
     const from = momentOf(since, now)
     const to = momentOf(until, now)

@@ -9,31 +9,35 @@ import { controllerOf, isDeleting, type KubeObject } from '../../../api/resource
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
 import { memoize } from '../../../base/memoize.ts'
-import { ownerName, podsByController } from '../../drain/pod.ts'
+import { ownerName } from '../../drain/pod.ts'
 import { isGroupWorker } from '../../drain/pod-groups.ts'
-import { podsByService, servicesOf } from '../../drain/services.ts'
+import { servicesOf } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { hasGroups } from '../availability/groups.ts'
 import { isInLoadBalancers, localServices } from '../availability/load-balancers.ts'
 import { areMembers, hasMembers, majorityAmong, namesMember } from '../availability/members.ts'
-import { kindKey, servesForOtherOwner } from '../availability/other-owners.ts'
+import { hasOtherOwner, kindKey, podsOfOtherOwners, servesForOtherOwner } from '../availability/other-owners.ts'
+import { createdAt } from '../availability/pod-health.ts'
 import {
   findWorkload,
   isEndpoint,
   nameWithKind,
   nodeNameOf,
+  podsOfController,
   podsOfService,
   type Workload,
   workloadNamed,
   workloadOfPod,
   workloadRecords,
 } from '../availability/workloads.ts'
-import type { RunFacts } from '../state/run-facts.ts'
+import { momentOf, type RunFacts } from '../state/run-facts.ts'
 
 export interface Subject extends Pick<RecordedGap, 'uid' | 'name' | 'loses' | 'majority' | 'workload'> {
   /** The current pods of the workload, DaemonSet or Service. */
   readonly pods: readonly TrimmedPod[]
 }
+
+export const subjectKey = ({ uid, loses }: Subject | RecordedGap): string => `${uid}/${loses}`
 
 const byUid = <T extends KubeObject>(objects: readonly T[]): Map<string, T> =>
   new Map(objects.filter((one) => !isDeleting(one)).map((one) => [one.metadata.uid, one]))
@@ -52,10 +56,10 @@ const indexOf = memoize(({ services = [], daemonSets, namespaces = [] }: Schedul
   closing: new Set<string | undefined>(namespaces.filter(isDeleting).map(({ metadata }) => metadata.name)),
 }))
 
-const podsOf = ({ pods }: SchedulingFacts, uid: string): readonly TrimmedPod[] => podsByController(pods).get(uid) ?? []
-
 /** Returns the workloads and Services for which the pod counts while it is Ready. */
-export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): Subject[] {
+export function subjectsOfPod(facts: RunFacts, pod: TrimmedPod): Subject[] {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined) return []
   if (controllerOf(pod)?.kind === 'Job' || indexOf(scheduling).closing.has(pod.metadata.namespace)) return []
   const own = ownerSubjects(facts, scheduling, pod)
   const services = servicesOf(pod, scheduling.services).filter(
@@ -69,7 +73,7 @@ export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod:
         name: nameWithKind('Service', service),
         loses: 'EveryPod',
         workload: ownerName(pod),
-        pods: podsByService(scheduling).get(service) ?? [],
+        pods: podsOfService(facts, service),
       }),
     ),
   ]
@@ -102,7 +106,7 @@ function ownerSubjects(facts: RunFacts, scheduling: SchedulingFacts, pod: Trimme
   const workload = workloadNamed(scheduling, name)
   if (workload !== undefined) return isGroupWorker(pod) ? [] : subjectsOfWorkload(workload)
   if (owner === undefined) return []
-  const whole = { uid: owner.uid, name, loses: 'EveryPod', pods: podsOf(scheduling, owner.uid) } as const
+  const whole = { uid: owner.uid, name, loses: 'EveryPod', pods: podsOfController(facts, owner.uid) } as const
   if (indexOf(scheduling).daemonSets.has(owner.uid)) return [whole]
   if (!servesForOtherOwner(pod, scheduling.services)) return []
   const all = [pod, ...whole.pods.filter(({ metadata }) => metadata.name !== pod.metadata.name)]
@@ -137,6 +141,28 @@ export function isDismissed(scheduling: SchedulingFacts, pod: TrimmedPod): boole
   return scheduling.deployments !== undefined && !workloadNamed(scheduling, ownerName(pod))?.wanted
 }
 
+/** How soon after a deletion a new pod must be created to count as its replacement. A later one is a scale-up. */
+const REPLACEMENT_MS = 300_000
+
+/**
+ * Returns true if the pod's deletion may be its owner's wish. Kobe removes pods only from nodes in progress or in doubt.
+ * It cannot read how many pods another operator's workload wants, and so cannot tell an outage from a scale to zero. If
+ * somebody deletes its pods, it is therefore only recorded as stopped, and that becomes a gap if new pods follow.
+ */
+export const mayBeStopped = ({ entries, lock }: RunFacts, pod: TrimmedPod): boolean =>
+  hasOtherOwner(pod) && !entries.has(nodeNameOf(pod)) && !lock.suspicion?.nodes.includes(nodeNameOf(pod))
+
+/** Returns what has become of a stopped workload or Service. */
+export function fateOfStopped({ pods }: SchedulingFacts, gap: RecordedGap): 'stopped' | 'replaced' | 'restarted' {
+  const since = momentOf(gap.since, 0)
+  // Creation times are in whole seconds.
+  const created = podsOfOtherOwners(pods)
+    .filter((pod) => ownerName(pod) === (gap.workload ?? gap.name) && createdAt(pod) > since - 1000)
+    .map(createdAt)
+  if (created.length === 0) return 'stopped'
+  return Math.min(...created) <= since + REPLACEMENT_MS ? 'replaced' : 'restarted'
+}
+
 /**
  * Returns the current state of the workload or Service of an open gap, or undefined if it was deleted or scaled to
  * zero. `open` lists all open gaps.
@@ -152,12 +178,12 @@ export function subjectOfGap(
   const workload = workloadNamed(scheduling, gap.workload ?? gap.name)
   if (workload?.wanted === 0) return undefined
   if (service !== undefined && gap.loses === 'LoadBalancer') return loadBalancerOf(facts, service)
-  if (service !== undefined) return { ...gap, pods: podsByService(scheduling).get(service) ?? [] }
+  if (service !== undefined) return { ...gap, pods: podsOfService(facts, service) }
   if (workload?.uid === gap.uid) return subjectsOfWorkload(workload).find(({ loses }) => loses === gap.loses)
   // While a custom resource, such as a database, has no pod, only its Service shows that it still exists.
   const hasService =
     !/^(Deployment|StatefulSet|ReplicaSet|DaemonSet) /.test(gap.name) &&
     open.some((one) => one.workload === gap.name && services.has(one.uid))
   const exists = daemonSets.has(gap.uid) || findWorkload(facts, gap.uid) !== undefined || hasService
-  return exists ? { ...gap, pods: podsOf(scheduling, gap.uid) } : undefined
+  return exists ? { ...gap, pods: podsOfController(facts, gap.uid) } : undefined
 }
