@@ -2,8 +2,7 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { DRAIN_TIMEOUT_SETTING } from '../../../api/v1alpha1/cloudstack-settings.ts'
-import type { DrainPolicy } from '../../drain/model.ts'
-import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
+import { DEFAULT_DRAIN_POLICY, type DrainPolicy } from '../../drain/model.ts'
 import type { NodesObserved } from '../model.ts'
 import { profileOf } from '../state/profile.ts'
 import { nodeTimeoutMs } from '../state/run-facts.ts'

@@ -6,8 +6,7 @@ import type { Note } from '../../plan.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { isInLedger } from '../state/ledger.ts'
 import { launchedAtOf } from '../state/out-of-date.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { isServing, momentOf } from '../state/run-facts.ts'
+import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note } from '../state/step.ts'
 
 /** How long a new worker may take to become Ready, before it counts as a node that is down. */

@@ -3,8 +3,7 @@
  * although the node never booted again. Its settings then look right, so only `status.notRestarted` keeps later
  * operations from calling it up to date.
  */
-import type { BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
-import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
+import { type BatchNode, MAX_BATCH, type ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { differs, isRunning, isSelected, type RunFacts } from '../state/run-facts.ts'
 import type { LeftOut } from './left-out.ts'

@@ -3,6 +3,7 @@
  * neighbours and is not limited by `maxUnavailable`. It still respects local data, etcd's quorum and freezes.
  */
 
+import { findCondition } from '../../../api/builtin/common.ts'
 import { parseDuration } from '../../../api/duration.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/node-group.ts'
@@ -22,7 +23,7 @@ export function isDead(facts: RunFacts, member: ClusterNode): boolean {
   const { node, machine } = member
   if (node?.ready !== false || facts.profile.changesVersion || !facts.observed.machinesKnown) return false
   if (machine === undefined || isNamed(facts, member) || isRolledBack(facts, member)) return true
-  const since = node.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? node.createdAt
+  const since = findCondition(node.conditions, 'Ready')?.lastTransitionTime ?? node.createdAt
   const deadAfterMs = parseDuration(facts.spec.repair?.deadAfter ?? DEFAULT_DEAD_AFTER) ?? Number.POSITIVE_INFINITY
   return facts.now >= momentOf(since, Number.POSITIVE_INFINITY) + deadAfterMs
 }

@@ -10,8 +10,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { NodesObserved } from '../model.ts'
 import { isMaintenanceOwner } from '../state/command.ts'
 import { lockOf } from '../state/held-cluster.ts'
-import type { Problem } from '../state/problem.ts'
-import { memoryProblem } from '../state/problem.ts'
+import { memoryProblem, type Problem } from '../state/problem.ts'
 import { profileOf } from '../state/profile.ts'
 
 /**

@@ -81,6 +81,12 @@ export function placementRequest(facts: RunFacts, going: readonly ClusterNode[])
   }
 }
 
+/** Predicts where the pods of these nodes would be scheduled if the nodes were drained together. */
+function placePodsOf(facts: RunFacts, going: readonly ClusterNode[]): PodPlacement[] {
+  const { scheduling } = facts.observed
+  return scheduling === undefined ? [] : placePods(scheduling, placementRequest(facts, going))
+}
+
 /** Returns the taints from `allowTaints` that every changed node has. The next node is expected to come back with them too. */
 const taintsOfChange = memoize((facts: RunFacts): Taint[] => {
   const keys = allowedTaintKeys(overridesOf(facts.observed))
@@ -138,22 +144,19 @@ const isRemovedWhileDown = ({ profile }: RunFacts, member: ClusterNode): boolean
  * nothing to lose, so they count only if their successors would harm other pods by preemption.
  */
 export function placementsOf(facts: RunFacts, going: readonly ClusterNode[]): PodPlacement[] {
-  const { scheduling } = facts.observed
   const evicting = new Set(going.filter(isAboutToEvict).map(({ name }) => name))
   const down = new Set(going.filter((member) => isRemovedWhileDown(facts, member)).map(({ name }) => name))
-  if (scheduling === undefined || evicting.size + down.size === 0) return []
+  if (evicting.size + down.size === 0) return []
   const last = lastPlaced(facts)
   const nodes = going.map(({ name }) => name).join()
-  if (last.nodes !== nodes)
-    Object.assign(last, { nodes, placements: placePods(scheduling, placementRequest(facts, going)) })
+  if (last.nodes !== nodes) Object.assign(last, { nodes, placements: placePodsOf(facts, going) })
   return last.placements.filter(({ from, preemption }) => evicting.has(from) || (down.has(from) && preemption?.harm))
 }
 
 /** Returns the pods of these nodes that fit nowhere yet, even in the place of their own placeholder, and for which Kobe makes room. */
 export function podsNeedingRoom(facts: RunFacts, going: readonly ClusterNode[]): TrimmedPod[] {
-  const { scheduling } = facts.observed
-  if (scheduling === undefined || going.length === 0 || !makesRoom(facts)) return []
-  return placePods(scheduling, placementRequest(facts, going)).flatMap(({ needsRoom }) => needsRoom ?? [])
+  if (going.length === 0 || !makesRoom(facts)) return []
+  return placePodsOf(facts, going).flatMap(({ needsRoom }) => needsRoom ?? [])
 }
 
 /** Returns the pods that must not be evicted, because they would fit on no node, or would preempt a pod that a budget or Service needs. */
@@ -182,12 +185,8 @@ export function needsRoomFirst(facts: RunFacts, going: readonly ClusterNode[]): 
  * Returns true if replacing these nodes' pods would preempt others so that a PodDisruptionBudget is violated or a
  * Service loses its last Ready pod.
  */
-export function preemptsProtectedPods(facts: RunFacts, going: readonly ClusterNode[]): boolean {
-  const { scheduling } = facts.observed
-  if (scheduling === undefined) return false
-  const placements = placePods(scheduling, placementRequest(facts, going))
-  return podsWithoutRoom(facts, placements).some(({ preemption }) => preemption?.harm)
-}
+export const preemptsProtectedPods = (facts: RunFacts, going: readonly ClusterNode[]): boolean =>
+  podsWithoutRoom(facts, placePodsOf(facts, going)).some(({ preemption }) => preemption?.harm)
 
 /**
  * The most Pending pods that a placement considers, which is more than fit on one node by default. The limit keeps a
@@ -210,15 +209,13 @@ export function crowdedOut(facts: RunFacts, going: readonly ClusterNode[]): stri
 
 export function roomProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   const placements = podsWithoutRoom(facts, placementsOf(facts, going))
+  if (placements.length === 0) return undefined
   const unplaced = describeUnplaced(placements)
-  if (unplaced === undefined) {
-    const message = `${someOf(placements.map(describePreemption))}: ${roomAdvice(placements)}, or start again with --allow-pending-pods`
-    return placements.length === 0 ? undefined : { reason: NodeReason.NoRoom, message }
-  }
-  return {
-    reason: NodeReason.NoRoom,
-    message: `${unplaced}${describeLostLabels(facts, going)}: ${roomAdvice(placements)}, or start again with --allow-no-room`,
-  }
+  const message =
+    unplaced === undefined
+      ? `${someOf(placements.map(describePreemption))}: ${roomAdvice(placements)}, or start again with --allow-pending-pods`
+      : `${unplaced}${describeLostLabels(facts, going)}: ${roomAdvice(placements)}, or start again with --allow-no-room`
+  return { reason: NodeReason.NoRoom, message }
 }
 
 export function roomAdvice(placements: readonly PodPlacement[], otherwise = 'make room'): string {

@@ -3,6 +3,7 @@
  * Such a node counts against neither `maxUnavailable` nor the preflight checks. The rules for room and workloads still hold.
  */
 
+import { findCondition } from '../../../api/builtin/common.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -28,7 +29,7 @@ function isDownBeforeItsTurn(facts: RunFacts, member: ClusterNode): boolean {
 }
 
 export const downSince = ({ node }: ClusterNode): string =>
-  node?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? ''
+  findCondition(node?.conditions, 'Ready')?.lastTransitionTime ?? ''
 
 /**
  * Returns the names of the workers that count against `--max-failed`, in the order in which they use it up. One that is

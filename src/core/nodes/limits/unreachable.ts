@@ -3,7 +3,7 @@
  * second copy of its pod. So the node does not count as empty unless something ends its machine.
  */
 
-import type { CoreCondition } from '../../../api/builtin/common.ts'
+import { findCondition } from '../../../api/builtin/common.ts'
 import { isFinished } from '../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -15,11 +15,8 @@ import { isDue } from '../state/command.ts'
 import type { Profile } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
-const readyConditionOf = ({ node }: ClusterNode): CoreCondition | undefined =>
-  node?.conditions?.find(({ type }) => type === 'Ready')
-
-export const isUnreachable = (member: ClusterNode): boolean =>
-  member.node?.ready === false && readyConditionOf(member)?.status !== 'False'
+export const isUnreachable = ({ node }: ClusterNode): boolean =>
+  node?.ready === false && findCondition(node.conditions, 'Ready')?.status !== 'False'
 
 /** Returns the `namespace/name` of the node's pods that a drain would move. Terminating pods count, because no kubelet has confirmed their end. */
 export function podsLeftOn({ observed: { scheduling } }: RunFacts, { name }: ClusterNode): string[] {
@@ -30,7 +27,7 @@ export function podsLeftOn({ observed: { scheduling } }: RunFacts, { name }: Clu
 }
 
 function describeState(member: ClusterNode): string {
-  const since = readyConditionOf(member)?.lastTransitionTime
+  const since = findCondition(member.node?.conditions, 'Ready')?.lastTransitionTime
   return `has been ${isUnreachable(member) ? 'unreachable' : 'NotReady'}${since ? ` since ${since}` : ''}`
 }
 
