@@ -10,7 +10,7 @@ import { setLock } from '../../state/held-cluster.ts'
 import type { RunFacts } from '../../state/run-facts.ts'
 import type { Step } from '../../state/step.ts'
 import { merged } from '../../state/stored-lists.ts'
-import { titled } from './interruptions.ts'
+import { titled, withoutSpared } from './interruptions.ts'
 
 const isFull = ({ forcedPods = [] }: OperationLock): boolean => forcedPods.length >= MAX_RECORDED
 
@@ -37,12 +37,8 @@ export function withForcedPods({ lock, observed, byName }: RunFacts, step: Step)
  * Returns the pods that were deleted despite a budget. Recorded pods that still run are left out, because the operation
  * may have been cancelled between the record and the deletion.
  */
-export function deletedPods({ lock, observed }: RunFacts): ForcedPod[] {
-  if (lock.forcedPods === undefined) return []
-  const deleted = new Map(lock.forcedPods.map((pod) => [pod.uid, pod]))
-  for (const pod of observed.scheduling?.pods ?? []) if (!isDeleting(pod)) deleted.delete(pod.metadata.uid)
-  return [...deleted.values()]
-}
+export const deletedPods = (facts: RunFacts): ForcedPod[] =>
+  withoutSpared(facts, facts.lock.forcedPods, (pod) => !isDeleting(pod))
 
 export const describeDeletedPods = (facts: RunFacts): string[] =>
   titled(

@@ -6,8 +6,7 @@ import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-sta
 import { someOf } from '../../../../base/some-of.ts'
 import { isLongJob } from '../../../drain/filters.ts'
 import { ownerName } from '../../../drain/pod.ts'
-import type { RunFacts } from '../../state/run-facts.ts'
-import { isForced } from '../../state/run-facts.ts'
+import { isForced, type RunFacts } from '../../state/run-facts.ts'
 import { surplusPods } from '../evicted-pods.ts'
 import { jobDeadline } from '../long-jobs.ts'
 import { workloadHealth } from '../workload-health.ts'
@@ -32,11 +31,16 @@ export function jobsToEnd(facts: RunFacts): Interrupted {
   })
 }
 
-function interruptedExcept({ lock, observed }: RunFacts, isSpared: (pod: TrimmedPod) => boolean): Interrupted {
-  const left = new Map(lock.interrupted?.map((one) => [one.uid, one]))
+/** Returns the records of pods, except those whose pod still exists and passes `isSpared`. */
+export function withoutSpared<T extends { uid: string }>(
+  { observed }: RunFacts,
+  records: readonly T[] | undefined,
+  isSpared: (pod: TrimmedPod) => boolean,
+): T[] {
+  const left = new Map(records?.map((one) => [one.uid, one]))
   if (left.size === 0) return []
   for (const pod of observed.scheduling?.pods ?? [])
-    if (left.has(pod.metadata.uid) && !isDeleting(pod) && isSpared(pod)) left.delete(pod.metadata.uid)
+    if (left.has(pod.metadata.uid) && isSpared(pod)) left.delete(pod.metadata.uid)
   return [...left.values()]
 }
 
@@ -45,10 +49,10 @@ function interruptedExcept({ lock, observed }: RunFacts, isSpared: (pod: Trimmed
  * protected a job until it finished.
  */
 export const unfinishedJobs = (facts: RunFacts): Interrupted =>
-  interruptedExcept(facts, ({ status }) => status?.phase === 'Succeeded')
+  withoutSpared(facts, facts.lock.interrupted, (pod) => !isDeleting(pod) && pod.status?.phase === 'Succeeded')
 
 export const endedJobs = (facts: RunFacts): string[] => [
-  ...new Set(interruptedExcept(facts, isLive).map(({ name }) => name)),
+  ...new Set(withoutSpared(facts, facts.lock.interrupted, isLive).map(({ name }) => name)),
 ]
 
 /**
@@ -59,12 +63,10 @@ export const endedJobs = (facts: RunFacts): string[] => [
 export function notAwaited(facts: RunFacts): string[] {
   const workloads = (facts.lock.workloads ?? []).flatMap(({ uid, flapping, ready }) => {
     const workload = findWorkload(facts, uid)
-    if (workload !== undefined && flapping) return `${workload.name} (its pods failed repeatedly before their eviction)`
-    const isShort =
-      workload !== undefined &&
-      // A record's `ready` is 0 if a new revision has reset it.
-      (isRevised(facts, workload) || ready === 0) &&
-      workloadHealth(facts, workload).unready.length > 0
+    if (workload === undefined) return []
+    if (flapping) return `${workload.name} (its pods failed repeatedly before their eviction)`
+    // A record's `ready` is 0 if a new revision has reset it.
+    const isShort = (isRevised(facts, workload) || ready === 0) && workloadHealth(facts, workload).unready.length > 0
     return isShort ? `${workload.name} (its new revision is not Ready)` : []
   })
   const grown = surplusPods(facts).map((pod) => `${ownerName(pod)} (its additional pods have no node)`)
