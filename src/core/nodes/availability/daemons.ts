@@ -46,7 +46,7 @@ export const awaitedDaemonSets = ({ observed }: RunFacts): DaemonSet[] =>
     (set) => !isDeleting(set) && !optsOut(set) && set.metadata.labels?.[Label.managedBy] !== OPERATOR_NAME,
   )
 
-export const podsOfSet = (pods: readonly TrimmedPod[], { metadata }: DaemonSet): TrimmedPod[] =>
+const podsOfSet = (pods: readonly TrimmedPod[], { metadata }: DaemonSet): TrimmedPod[] =>
   pods.filter((pod) => controllerOf(pod)?.uid === metadata.uid && isLive(pod))
 
 const startsOf = ({ status }: TrimmedPod): string[] =>
@@ -111,10 +111,13 @@ export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): O
  * Returns the generation to record for a DaemonSet. The recorded one is kept until a rollout has reached every node,
  * because a DaemonSet updates the pods of restarting nodes first, before the new generation is known to work.
  */
-function provenGeneration({ lock }: RunFacts, { metadata: { uid, generation = 0 }, status }: DaemonSet) {
-  const isRollingOut = (status?.updatedNumberScheduled ?? 0) < (status?.desiredNumberScheduled ?? 0)
-  return (isRollingOut && lock.daemons?.generations?.find((one) => one.uid === uid)) || { uid, generation }
+function provenGeneration({ lock }: RunFacts, set: DaemonSet) {
+  const { uid, generation = 0 } = set.metadata
+  return (isRollingOut(set) && lock.daemons?.generations?.find((one) => one.uid === uid)) || { uid, generation }
 }
+
+const isRollingOut = ({ status }: DaemonSet): boolean =>
+  (status?.updatedNumberScheduled ?? 0) < (status?.desiredNumberScheduled ?? 0)
 
 const hasNewGeneration = ({ lock }: RunFacts, { metadata }: DaemonSet): boolean =>
   lock.daemons?.generations?.some(
@@ -133,7 +136,7 @@ function isExcused(facts: RunFacts, set: DaemonSet, { name, unready }: DaemonNod
 }
 
 /** Returns the pod without the container exits that the node's shutdown caused, so that they do not count as crashes. */
-export function withoutShutdown({ lastStart = '' }: DaemonNode, pod: TrimmedPod): TrimmedPod {
+function withoutShutdown({ lastStart = '' }: DaemonNode, pod: TrimmedPod): TrimmedPod {
   const containerStatuses = containerStatusesOf(pod).map(({ lastState = {}, ...container }) =>
     (lastState.terminated?.startedAt ?? '') > lastStart ? { ...container, lastState } : container,
   )
@@ -163,6 +166,10 @@ export interface LostDaemon {
   readonly node: DaemonNode
 }
 
+/** Returns the DaemonSet's pods on the node, without the container exits that the node's shutdown caused. */
+export const podsOfDaemon = (facts: RunFacts, { set, node }: LostDaemon): TrimmedPod[] =>
+  podsOfSet(podsOn(facts, node.name), set).map((pod) => withoutShutdown(node, pod))
+
 /** Returns the DaemonSets that have to be Ready on the node, because they were before and nothing excuses them. */
 export const expectedDaemons = (facts: RunFacts, record: DaemonNode): DaemonSet[] =>
   facts.byName.get(record.name)?.node?.ready && !writtenOffNodes(facts).has(record.name)
@@ -189,11 +196,9 @@ export const lostDaemons = (facts: RunFacts, concerns: (node: string) => boolean
 export function problemOfDaemons(facts: RunFacts, lost: readonly LostDaemon[]): Problem | undefined {
   const again = facts.profile.fate === 'Returns' ? ' again' : ''
   const causes = lost.map(({ set, node }) => {
-    const [pod] = podsOfSet(podsOn(facts, node.name), set)
+    const [pod] = podsOfDaemon(facts, { set, node })
     const why =
-      pod === undefined
-        ? 'it has no pod there'
-        : `${podName(pod)}: ${failureOf(withoutShutdown(node, pod), facts.now) ?? 'not Ready'}`
+      pod === undefined ? 'it has no pod there' : `${podName(pod)}: ${failureOf(pod, facts.now) ?? 'not Ready'}`
     return `${nameWithKind('DaemonSet', set)} is not Ready${again} on ${node.name} (${why})`
   })
   return lost.length === 0 ? undefined : { reason: NodeReason.DaemonSetsNotReady, message: someOf(causes) }
@@ -220,9 +225,8 @@ const generationOfPod = ({ metadata }: TrimmedPod): number => Number(metadata.la
 export const doomedDaemons = memoize((facts: RunFacts): ReadonlyMap<TrimmedPod, string> => {
   const { profile, now } = facts
   if (profile.fate === 'Removed' || !facts.requires.readyPods) return new Map()
-  const isUpdating = ({ spec, status }: DaemonSet): boolean =>
-    (status?.updatedNumberScheduled ?? 0) < (status?.desiredNumberScheduled ?? 0) &&
-    (spec?.updateStrategy?.type !== 'OnDelete' || profile.fate === 'Replaced')
+  const isUpdating = (set: DaemonSet): boolean =>
+    isRollingOut(set) && (set.spec?.updateStrategy?.type !== 'OnDelete' || profile.fate === 'Replaced')
   const doomed = awaitedDaemonSets(facts)
     .filter(isUpdating)
     .flatMap((set) => {

@@ -25,12 +25,11 @@ import {
   expectedDaemons,
   KEPT_NODES,
   type LostDaemon,
-  podsOfSet,
+  podsOfDaemon,
   problemOfDaemons,
-  withoutShutdown,
 } from '../daemons.ts'
 import { failureOf, hasCrashedBefore, isFlapping, isUnready } from '../pod-health.ts'
-import { isLive, isNodeDown, nodeNameOf, podsOfController, podsOn } from '../workloads.ts'
+import { isLive, isNodeDown, nodeNameOf, podsOfController } from '../workloads.ts'
 import { lateReplacements, targetNodes } from './targets.ts'
 
 /** Returns true once the node's change is complete. While a command or an upgrade still runs, its agents may well fail. */
@@ -57,9 +56,6 @@ const changedNodes = memoize((facts: RunFacts): DaemonNode[] => {
     .map(({ name }) => omitUndefined<DaemonNode>({ name, unready: nodes.at(-1)?.unready }))
 })
 
-const podsOf = (facts: RunFacts, { set, node }: LostDaemon): TrimmedPod[] =>
-  podsOfSet(podsOn(facts, node.name), set).map((pod) => withoutShutdown(node, pod))
-
 /** Returns true if the DaemonSet does no better on the unchanged nodes, so that its failure says nothing about the change. */
 function failsEverywhere(facts: RunFacts, { metadata }: DaemonSet): boolean {
   const isUnchanged = (node: string): boolean =>
@@ -72,11 +68,11 @@ function failsEverywhere(facts: RunFacts, { metadata }: DaemonSet): boolean {
 const lostAfterChange = memoize((facts: RunFacts): LostDaemon[] =>
   changedNodes(facts)
     .flatMap((node) => daemonsLostOn(facts, node))
-    .filter((lost) => facts.profile.fate === 'Returns' || podsOf(facts, lost).length > 0),
+    .filter((lost) => facts.profile.fate === 'Returns' || podsOfDaemon(facts, lost).length > 0),
 )
 
 const failing = memoize((facts: RunFacts): LostDaemon[] =>
-  lostAfterChange(facts).filter((lost) => podsOf(facts, lost).some((pod) => failureOf(pod, facts.now))),
+  lostAfterChange(facts).filter((lost) => podsOfDaemon(facts, lost).some((pod) => failureOf(pod, facts.now))),
 )
 
 /** Returns a problem, which keeps any node from beginning or going down, while a DaemonSet's pod fails after the change. */
@@ -91,7 +87,7 @@ function mayBeBuilding(facts: RunFacts, record: DaemonNode): boolean {
     facts.profile.fate === 'Replaced' &&
     (replacementRecordOf(observed, member) ?? surgeOf(observed, member.group) ?? lock.watched?.at(-1))
   const { offer } = lock.watched?.find(({ name }) => name === member.name) || ofPredecessor || {}
-  const pods = expectedDaemons(facts, record).flatMap((set) => podsOf(facts, { set, node: record }))
+  const pods = expectedDaemons(facts, record).flatMap((set) => podsOfDaemon(facts, { set, node: record }))
   return (
     lostResources(offer, member.node?.offer, overridesOf(observed)).length > 0 ||
     pods.some((pod) => isUnready(pod, now) && failureOf(pod, now) === undefined && !isFlapping(pod, now))
@@ -108,7 +104,7 @@ export function withFailingDaemons(facts: RunFacts, lock: OperationLock): Operat
     const known = lock.failingDaemons?.find(({ name }) => name === node.name)
     const isFailing = failing(facts).some((lost) => lost.node === node)
     const isInDoubt = (set: DaemonSet): boolean =>
-      podsOf(facts, { set, node }).some((pod) => isFlapping(pod, facts.now) || isUnready(pod, facts.now))
+      podsOfDaemon(facts, { set, node }).some((pod) => isFlapping(pod, facts.now) || isUnready(pod, facts.now))
     const isTimed = isFailing || (known !== undefined && expectedDaemons(facts, node).some(isInDoubt))
     return isTimed && !mayBeBuilding(facts, node)
       ? (known ?? { name: node.name, since: formatTimestamp(facts.now) })
@@ -135,7 +131,7 @@ export function brokenDaemons(facts: RunFacts, patienceMs: number, isOverdue: (n
   const hasLasted = (lost: LostDaemon): boolean => {
     const { since } = facts.lock.failingDaemons?.find(({ name }) => name === lost.node.name) ?? {}
     if (since === undefined || facts.now < momentOf(since, 0) + patienceMs) return false
-    return failing(facts).includes(lost) && podsOf(facts, lost).some((pod) => hasFailedSince(facts, pod, since))
+    return failing(facts).includes(lost) && podsOfDaemon(facts, lost).some((pod) => hasFailedSince(facts, pod, since))
   }
   return lostAfterChange(facts).filter(
     (lost) => (hasLasted(lost) || isOverdue(lost.node.name)) && !failsEverywhere(facts, lost.set),
