@@ -68,10 +68,9 @@ function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
       ? ready.every((one) => nodeNameOf(one) === nodeNameOf(pod))
       : floor !== undefined && floor.kind !== 'Starting' && ready.length + awaitedSuccessors <= floorFor(floor, pod)
   const floor = setsOf(facts, pod).find(isReached)?.floor
-  if (floor !== undefined && floor.kind !== 'Refusal' && isBeingMoved(facts, workloadOfPod(facts, pod)))
-    return undefined
-  const isEvicted = floor !== undefined && isReadyPod(facts, pod) && needsNewPlace(pod)
-  return isEvicted && (floor.kind === 'Refusal' || !startsFirst(facts, pod)) ? floor : undefined
+  if (floor === undefined || !isReadyPod(facts, pod) || !needsNewPlace(pod)) return undefined
+  if (floor.kind === 'Refusal') return floor
+  return isBeingMoved(facts, workloadOfPod(facts, pod)) || startsFirst(facts, pod) ? undefined : floor
 }
 
 /** Returns why the pod's node cannot go down until the pod's owner changes something, or undefined if it can. */

@@ -20,6 +20,8 @@ import { findWorkload, isLive, isRevised, nodeNameOf, podsOfController, podsOn }
 
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 
+export const evictedByUid = memoize(({ evicted = [] }: OperationLock) => new Map(evicted.map((one) => [one.uid, one])))
+
 /**
  * Selects the pods that have no node, are terminating, are not Ready, or have crashed before. Searches for pods in
  * trouble go through these instead of all pods.
@@ -48,11 +50,10 @@ function belongsToRevised(facts: RunFacts, uid: string): boolean {
 
 /** Returns the records to store before an eviction: how many pods of each of these controllers are scheduled, pending and not Ready. */
 export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evicted[] {
-  const known = new Map(facts.lock.evicted?.map((record) => [record.uid, record]))
   const waiting = byController(facts, lacksNode)
   const unready = byController(facts, (pod) => isUnready(pod, facts.now) || (isLive(pod) && isFlapping(pod, facts.now)))
   return uids.map((uid) => {
-    const record = known.get(uid)
+    const record = evictedByUid(facts.lock).get(uid)
     const placed = placedCount(facts, uid)
     // The record is taken again once all of the controller's pods are healthy. Otherwise a pod that was merely starting
     // at the first eviction would let one failing pod go unnoticed for the rest of the operation.
@@ -97,21 +98,18 @@ export const hasDisplacedPods = (facts: RunFacts): boolean =>
   facts.batch !== undefined && displacedPods(facts).length > 0
 
 /** Returns true if pods that the running batch has evicted are still terminating. */
-export function isEvicting(facts: RunFacts): boolean {
-  const { lock, entries } = facts
-  const evicted = new Set(lock.evicted?.map(({ uid }) => uid))
-  return unsettledPods(facts).some(
-    (pod) => isDeleting(pod) && entries.has(pod.spec?.nodeName ?? '') && evicted.has(controllerKey(pod)),
+export const isEvicting = (facts: RunFacts): boolean =>
+  unsettledPods(facts).some(
+    (pod) => isDeleting(pod) && facts.entries.has(nodeNameOf(pod)) && evictedByUid(facts.lock).has(controllerKey(pod)),
   )
-}
 
 /** Returns the pods that were preempted by replacements of evicted pods and are not recorded yet. They are treated as evicted too. */
 export function newVictims(facts: RunFacts): TrimmedPod[] {
-  const { preempted: stored = [], evicted = [], batch, lastBatchAt, startedAt, repairs = 0, batches = 0 } = facts.lock
+  const { preempted: stored = [], batch, lastBatchAt, startedAt, repairs = 0, batches = 0 } = facts.lock
   // The pods of a dead node have no records, so any pod that is created during its repair may replace one of them.
   const isRepairing = repairs > 0 && repairs >= batches + (batch ? 1 : 0)
   const isSuccessor = (pod: TrimmedPod): boolean =>
-    evicted.some(({ uid }) => uid === controllerKey(pod)) || (isRepairing && createdAt(pod) >= momentOf(startedAt, 0))
+    evictedByUid(facts.lock).has(controllerKey(pod)) || (isRepairing && createdAt(pod) >= momentOf(startedAt, 0))
   const isPreemptor = (victim: TrimmedPod, pod: TrimmedPod): boolean =>
     (pod.status?.nominatedNodeName ?? nodeNameOf(pod)) === nodeNameOf(victim) &&
     priorityOf(pod) > priorityOf(victim) &&

@@ -16,7 +16,7 @@ import { hasUnbudgetedMembers } from './pod-sets.ts'
 import { awaitingRestart } from './start-first.ts'
 import { webhookOrder } from './webhook-order.ts'
 import { causeOfShortage, workloadHealth } from './workload-health.ts'
-import { leavingNodes, leavingWorkloads, nodeNameOf, type Workload } from './workloads.ts'
+import { isLeaving, leavingWorkloads, type Workload } from './workloads.ts'
 
 export interface Kept {
   readonly pod: TrimmedPod
@@ -30,12 +30,15 @@ export interface Kept {
  */
 export type Rule = (facts: RunFacts, keptEarlier: readonly Kept[], pods: readonly TrimmedPod[]) => readonly Kept[]
 
+export function notKept(pods: readonly TrimmedPod[], kept: readonly Kept[]): TrimmedPod[] {
+  const staying = new Set(kept.map(({ pod }) => pod))
+  return pods.filter((pod) => !staying.has(pod))
+}
+
 export function untilSuccessor(facts: RunFacts, pod: TrimmedPod, workload: Workload, more = ''): Problem {
   const { reason, message } = causeOfShortage(facts, workload)
   return { reason, message: `${podName(pod)} stays until ${workload.name} has a Ready successor (${message})${more}` }
 }
-
-export const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingNodes(facts).has(nodeNameOf(pod))
 
 /** Returns the workload's Ready pods that the drains of the batch have to move. */
 const podsToMove = (facts: RunFacts, workload: Workload): TrimmedPod[] =>

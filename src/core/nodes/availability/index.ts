@@ -66,6 +66,7 @@ import {
   keptForEarlierMembers,
   keptForRollingUpdates,
   keptForWebhooks,
+  notKept,
   type Rule,
 } from './eviction-rules.ts'
 import { groupOf } from './groups.ts'
@@ -121,8 +122,7 @@ export function evictions(
   purpose: Exclude<Purpose, 'Drain'>,
   pods: readonly TrimmedPod[],
 ): NodeAction[] {
-  const kept = new Set(keptFrom(facts, purpose, pods).map(({ pod }) => pod))
-  return pods.filter((pod) => !kept.has(pod)).map((pod) => ({ kind: 'EvictPod', pod: refOfPod(pod) }))
+  return notKept(pods, keptFrom(facts, purpose, pods)).map((pod) => ({ kind: 'EvictPod', pod: refOfPod(pod) }))
 }
 
 /** Returns the pods that the drains of the batch must not evict yet, by UID. */

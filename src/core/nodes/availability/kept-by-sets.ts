@@ -14,14 +14,14 @@ import type { Problem } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { mustStay } from './blocking-pods.ts'
 import { unsettledPods } from './evicted-pods.ts'
-import { evictionCandidates, isLeaving, type Kept, untilSuccessor } from './eviction-rules.ts'
+import { evictionCandidates, type Kept, notKept, untilSuccessor } from './eviction-rules.ts'
 import { leaderOf } from './groups.ts'
 import { isPrimary } from './members.ts'
 import { createdAt } from './pod-health.ts'
 import { floorFor, type PodSet, setsOf } from './pod-sets.ts'
 import { podState } from './pod-state.ts'
 import { healthOfPod, SCHEDULING_MS } from './workload-health.ts'
-import { budgetsCovering, isReadyPod, nodeNameOf } from './workloads.ts'
+import { budgetsCovering, isLeaving, isReadyPod, nodeNameOf } from './workloads.ts'
 
 /** The state of a workload or Service after the evictions and preemptions that are already decided. */
 interface Remainder {
@@ -33,8 +33,7 @@ interface Remainder {
 }
 
 export function keptBySets(facts: RunFacts, keptEarlier: readonly Kept[]): Kept[] {
-  const staying = new Set(keptEarlier.map(({ pod }) => pod))
-  const candidates = evictionCandidates(facts).filter((pod) => !staying.has(pod))
+  const candidates = notKept(evictionCandidates(facts), keptEarlier)
   if (candidates.length === 0) return []
   const going = new Set(pendingVictims(facts).map((pod) => leaderOf(facts, pod)))
   const kept: Kept[] = []

@@ -13,13 +13,12 @@ import { snapshotOf } from '../../placement/snapshot.ts'
 import { podsNeedingRoom } from '../limits/room.ts'
 import type { Placeholder, PlaceholderJob } from '../room-facts.ts'
 import { awaitsAutoscaler, isInOldPool, makesRoom, unboundPlaceholders } from '../state/make-room.ts'
-import type { Problem } from '../state/problem.ts'
-import { named } from '../state/problem.ts'
+import { named, type Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { displacedPods } from './evicted-pods.ts'
 import type { Kept } from './eviction-rules.ts'
-import { leavingNodes, podsOn } from './workloads.ts'
+import { leavingNodes, leavingPods } from './workloads.ts'
 
 /** Returns the pods of the batch that fit nowhere yet. */
 export const lackingRoom = memoize((facts: RunFacts): TrimmedPod[] =>
@@ -34,9 +33,8 @@ export function provenRoom(facts: RunFacts): Batch['provenRoom'] {
   const { placeholders, scheduling } = facts.observed
   if (!makesRoom(facts) || scheduling === undefined) return undefined
   const stored = new Map(facts.batch?.provenRoom?.map(({ uid, node }) => [uid, node]))
-  const pods = [...leavingNodes(facts).keys()].flatMap((name) => podsOn(facts, name))
   return bounded(
-    pods.flatMap((pod) => {
+    leavingPods(facts).flatMap((pod) => {
       const { uid } = pod.metadata
       const node = placeholders?.get(uid)?.pod?.spec?.nodeName || stored.get(uid)
       return node && whyUnknown(pod, snapshotOf(scheduling)) ? { uid, node } : []
@@ -74,8 +72,7 @@ function describeWait(facts: RunFacts, unbound: readonly Placeholder[]): string 
 export function keptForRoom(facts: RunFacts): Kept[] {
   const problem = missingRoom(facts)
   if (problem === undefined) return []
-  return [...leavingNodes(facts).keys()]
-    .flatMap((name) => podsOn(facts, name))
+  return leavingPods(facts)
     .filter(occupiesNode)
     .map((pod) => ({ pod, problem }))
 }

@@ -5,21 +5,20 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import { DEFAULT_JOB_TIMEOUT } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
-import type { NodeAction } from '../state/action.ts'
-import { nodeFence, releaseNode } from '../state/action.ts'
+import { type NodeAction, nodeFence, releaseNode } from '../state/action.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { isAutomatic, isThroughCloudStack } from '../state/operation.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isCordonedInAdvance, isServing, momentOf, nodeDeadline, type RunFacts } from '../state/run-facts.ts'
 import { holding, POLL_MS, type Step } from '../state/step.ts'
+import { bounded } from '../state/stored-lists.ts'
 import { pendingProblem } from './recovery.ts'
 
 /**
@@ -53,7 +52,7 @@ export function jobWaitsAfter(facts: RunFacts, next: readonly ClusterNode[]): Ma
     if (since === undefined || (facts.profile.changesVersion && !isWork(facts, member))) return []
     return { name: member.name, since, ...(member.node?.bootId && { bootId: member.node.bootId }) }
   })
-  return waits.length === 0 ? undefined : waits.slice(0, MAX_RECORDED)
+  return bounded(waits)
 }
 
 export const isCordonedForJobs = (facts: RunFacts, member: ClusterNode): boolean =>
@@ -119,7 +118,6 @@ export function awaitJobs(
   return {
     ...holding('WaitingForJobs', problem, 'Info'),
     actions: holdSince === undefined ? cordons : [setLock(facts.observed.cluster, lock)],
-
     wakeAt: [facts.now + POLL_MS],
   }
 }

@@ -8,12 +8,13 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { lastingClaimsOf } from '../../drain/pod.ts'
 import { servicesOf } from '../../drain/services.ts'
+import { HOSTNAME_LABEL, NAME_FIELD } from '../../placement/node-affinity.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { hasGroups } from './groups.ts'
 import { workloadHealth } from './workload-health.ts'
 import { isEndpoint, isLive, podsOfService, type Workload, workloadOfPod } from './workloads.ts'
 
-const NODE_KEYS: ReadonlySet<string> = new Set(['kubernetes.io/hostname', 'metadata.name'])
+const NODE_KEYS: ReadonlySet<string> = new Set([HOSTNAME_LABEL, NAME_FIELD])
 
 function isPinned({ spec }: TrimmedPod): boolean {
   const terms = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []

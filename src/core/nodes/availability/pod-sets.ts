@@ -16,7 +16,6 @@ import { lastingRefusal } from './refusals/refusals.ts'
 import { sicknessOf } from './sick-workloads.ts'
 import { ownGatekeeper } from './webhooks.ts'
 import { type WorkloadHealth, workloadHealth } from './workload-health.ts'
-import type { Workload } from './workloads.ts'
 import {
   budgetsCovering,
   isReadyPod,
@@ -24,6 +23,7 @@ import {
   nameWithKind,
   nodeNameOf,
   podsOfService,
+  type Workload,
   workloadOfPod,
   workloadRecords,
   workloadsBehind,
@@ -132,17 +132,12 @@ function majorityFloor(facts: RunFacts, workload: Workload): Floor | undefined {
   const waiting = Math.max(0, Math.min(baseline, workload.wanted) - whole)
   if (whole + waiting < majority) return undefined
   const why = `keeps the majority of ${workload.name}: repair its other members, or give them all a PodDisruptionBudget`
-  const origin = workloadRecords(facts.lock)
-    .get(workload.uid)
-    ?.crowdedNodes?.find(
-      ({ name, members }) => members - ready.filter((pod) => nodeNameOf(pod) === name).length >= waiting,
-    )
-  return {
-    kind: 'Majority',
-    count: majority,
-    exception: origin && { node: origin.name, count: majority - waiting },
-    why,
-  }
+  const { crowdedNodes } = workloadRecords(facts.lock).get(workload.uid) ?? {}
+  const origin = crowdedNodes?.find(
+    ({ name, members }) => members - ready.filter((pod) => nodeNameOf(pod) === name).length >= waiting,
+  )
+  const exception = origin && { node: origin.name, count: majority - waiting }
+  return { kind: 'Majority', count: majority, exception, why }
 }
 
 function refusalFloor(facts: RunFacts, workload: Workload): Floor | undefined {

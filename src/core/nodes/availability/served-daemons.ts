@@ -9,11 +9,9 @@ import { expectedSuccessors } from '../limits/successor-labels.ts'
 import type { ClusterNode } from '../model.ts'
 import { isStaying } from '../state/command.ts'
 import { overridesOf } from '../state/overrides.ts'
-import type { Problem } from '../state/problem.ts'
-import { named } from '../state/problem.ts'
+import { named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { isServing } from '../state/run-facts.ts'
+import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { awaitedDaemonSets } from './daemons.ts'
 import { isReadyPod, nameWithKind, nodeNameOf, podsOfController } from './workloads.ts'
 
@@ -40,10 +38,8 @@ export function lastDaemonsProblem(facts: RunFacts, members: readonly ClusterNod
     const [service] = pods[0] ? servicesOf(pods[0], facts.observed.scheduling?.services) : []
     if (service === undefined || pods.some((pod) => isReadyPod(facts, pod) && !isLeaving(nodeNameOf(pod)))) return []
     const hosts = pods.filter((pod) => isReadyPod(facts, pod)).map(nodeNameOf)
-    const successors = expectedSuccessors(
-      facts,
-      going.filter(({ name }) => hosts.includes(name)),
-    )
+    const goingHosts = going.filter(({ name }) => hosts.includes(name))
+    const successors = expectedSuccessors(facts, goingHosts)
     if (hosts.length === 0 || successors.some((node) => daemonRunsOn(set.spec?.template?.spec ?? {}, node))) return []
     return `${nameWithKind('DaemonSet', set)} serves ${nameWithKind('Service', service)}, and has Ready pods only on ${named(hosts.sort())}`
   })

@@ -29,13 +29,13 @@ import { note } from '../state/step.ts'
 import { fullQuota } from './refusals/quotas.ts'
 import { creationRefusal } from './refusals/refusals.ts'
 import { causeOfShortage, workloadHealth } from './workload-health.ts'
-import type { Workload } from './workloads.ts'
 import {
   budgetsCovering,
   leavingNodes,
   leavingWorkloads,
   nodeNameOf,
   selectsObject,
+  type Workload,
   workloadOfPod,
 } from './workloads.ts'
 
@@ -80,13 +80,10 @@ function specObstacle({ object: { spec }, wanted }: DeploymentWorkload): string 
 }
 
 /** Returns a PersistentVolumeClaim of the pod that is not known to be mountable on several nodes at once, if there is one. */
-export const exclusiveClaim = ({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): string | undefined =>
-  lastingClaimsOf(pod).find(
-    (claim) =>
-      !(scheduling && snapshotOf(scheduling).volumes?.get(claim))?.spec.accessModes?.some((mode) =>
-        mode.endsWith('Many'),
-      ),
-  )
+export function exclusiveClaim({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): string | undefined {
+  const volumeOf = (claim: string) => scheduling && snapshotOf(scheduling).volumes?.get(claim)
+  return lastingClaimsOf(pod).find((claim) => !volumeOf(claim)?.spec.accessModes?.some((mode) => mode.endsWith('Many')))
+}
 
 function podObstacle(facts: RunFacts, { wanted }: Workload, pod: TrimmedPod): string | undefined {
   if (toleratesCordon(pod)) return 'its pods tolerate the cordon'
@@ -253,13 +250,9 @@ export function startsFirst(facts: RunFacts, pod: TrimmedPod): boolean {
  */
 export function stuckRestart(facts: RunFacts, pod: TrimmedPod): string | undefined {
   const workload = workloadOfPod(facts, pod)
+  if (workload === undefined || !optsIn(facts, workload)) return undefined
   // If the Deployment already has an extra pod, the quota has counted it, and needs no room for another.
-  if (
-    workload === undefined ||
-    !optsIn(facts, workload) ||
-    workload.pods.filter((one) => !isFinished(one)).length > workload.wanted
-  )
-    return undefined
+  if (workload.pods.filter((one) => !isFinished(one)).length > workload.wanted) return undefined
   const quota = fullQuota(facts.observed.scheduling, pod)
   if (quota === undefined || !workloadHealth(facts, workload).mayBlock || !startsFirst(facts, pod)) return undefined
   return `is to start its successor first, for which ${quota} has no room: raise it, or annotate ${workload.name} with ${Annotation.startFirst}=false`

@@ -8,7 +8,7 @@ import { isProtected } from '../../drain/do-not-disrupt.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { irreplaceableMembers, mustStay } from './blocking-pods.ts'
-import type { Kept, Rule } from './eviction-rules.ts'
+import { type Kept, notKept, type Rule } from './eviction-rules.ts'
 import { type PodSet, setsOf } from './pod-sets.ts'
 import { optsIn } from './start-first.ts'
 import { podWebhooks } from './webhooks.ts'
@@ -16,9 +16,6 @@ import { disturbedWorkloads, healthOfPod, shortfall } from './workload-health.ts
 import { isReadyPod, workloadOfPod } from './workloads.ts'
 
 const goesLater = (pod: TrimmedPod): Kept => ({ pod, problem: undefined })
-
-const notKept = (pods: readonly TrimmedPod[], kept: readonly Kept[]): TrimmedPod[] =>
-  pods.filter((pod) => !kept.some((one) => one.pod === pod))
 
 export const hasShortWorkload = (facts: RunFacts): boolean =>
   facts.requires.readyPods && disturbedWorkloads(facts).some((health) => shortfall(health, health.baseline) > 0)

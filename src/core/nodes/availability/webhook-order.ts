@@ -22,7 +22,7 @@ import { creationRefusal } from './refusals/refusals.ts'
 import { startsFirst } from './start-first.ts'
 import { podWebhooks, selectsPod } from './webhooks.ts'
 import { disturbedWorkloads, healthOfPod } from './workload-health.ts'
-import { leavingNodes, nodeNameOf, podsOn, type Workload } from './workloads.ts'
+import { isLeaving, leavingNodes, leavingPods, type Workload } from './workloads.ts'
 
 interface WebhookOrder {
   /**
@@ -49,10 +49,7 @@ export const webhookOrder = memoize((facts: RunFacts): WebhookOrder => {
     .sort((a, b) => (a.set.name < b.set.name ? -1 : 1))
   const { moving = [], first = [], last = [] } = Object.groupBy(hooks, ({ turn }) => turn)
   const ofHooks = hooks.flatMap(({ set }) => set.ready)
-  const others =
-    hooks.length === 0
-      ? []
-      : [...leavingNodes(facts).keys()].flatMap((node) => podsOn(facts, node)).filter((pod) => !ofHooks.includes(pod))
+  const others = hooks.length === 0 ? [] : leavingPods(facts).filter((pod) => !ofHooks.includes(pod))
   const ahead = [...moving, ...first]
   const { ready: next = [], awaited } = ahead[0]?.set ?? {}
   const behind = [
@@ -83,7 +80,7 @@ function turnOf(
   const [pod] = ready
   if (pod === undefined) return awaitedSuccessors > 0 ? 'moving' : undefined
   const isEvicted = (one: TrimmedPod): boolean =>
-    leavingNodes(facts).has(nodeNameOf(one)) &&
+    isLeaving(facts, one) &&
     needsNewPlace(one) &&
     healthOfPod(facts, one)?.mayBlock === true &&
     !startsFirst(facts, one)

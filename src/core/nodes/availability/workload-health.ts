@@ -26,9 +26,9 @@ import { creationRefusal } from './refusals/refusals.ts'
 import {
   findWorkload,
   isEndpoint,
+  isLeaving,
   isNodeDown,
   isRevised,
-  leavingNodes,
   nameWithKind,
   nodeNameOf,
   podsOfService,
@@ -216,7 +216,7 @@ function countAwaitedSuccessors(facts: RunFacts, pods: PodsByState, baseline: nu
 /** Returns true if a drain waits for this unready pod. It does not if an override says so, or if the wait could never end. */
 function isAwaited(facts: RunFacts, pod: TrimmedPod): boolean {
   const { kind, isDisplaced, excuse } = podState(facts, pod)
-  if (leavingNodes(facts).has(nodeNameOf(pod)) && !needsNewPlace(pod)) return false
+  if (isLeaving(facts, pod) && !needsNewPlace(pod)) return false
   if (kind === 'Failing') return facts.requires.readyPods
   if (!isDisplaced) return true
   if (excuse !== undefined && excuse !== 'Churn') return false

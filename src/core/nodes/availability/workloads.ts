@@ -253,6 +253,11 @@ export const leavingNodes = memoize(
     ),
 )
 
+export const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingNodes(facts).has(nodeNameOf(pod))
+
+export const leavingPods = (facts: RunFacts): TrimmedPod[] =>
+  [...leavingNodes(facts).keys()].flatMap((name) => podsOn(facts, name))
+
 export const leavingControllers = (facts: RunFacts): string[] => [
   ...new Set([...leavingNodes(facts).values()].flatMap(({ workload }) => workload?.controllers ?? [])),
 ]

@@ -4,6 +4,7 @@
  * stopped renewing.
  */
 
+import { findCondition } from '../../../../api/builtin/common.ts'
 import type { CoordinationLease } from '../../../../api/builtin/coordination.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../../base/memoize.ts'
@@ -15,6 +16,7 @@ import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { hasMembers } from '../members.ts'
 import { findWorkload, isEndpoint, leavingNodes, leavingWorkloads, nodeNameOf } from '../workloads.ts'
 import { failingDaemonsProblem } from './failing-daemons.ts'
+import { isMovedByBatch } from './moved-pods.ts'
 import { hasPodsNeedingBatch, nodesOfProof } from './proof.ts'
 import { testedTargets } from './targets.ts'
 import { closedProblem, lastBatchOf, lastFinished, returnedNodes } from './watched-nodes.ts'
@@ -29,7 +31,7 @@ function nodesOfOtherMembers(facts: RunFacts): string[] {
   const { batch, lock } = facts
   if (batch === undefined) return []
   const moved = (lock.workloads ?? [])
-    .filter(({ recovered, recoveredAt = '' }) => !recovered || recoveredAt >= batch.startedAt)
+    .filter((record) => isMovedByBatch(facts, record))
     .flatMap(({ uid }) => findWorkload(facts, uid) ?? [])
   return [...new Set([...leavingWorkloads(facts), ...moved])]
     .filter(hasMembers)
@@ -73,7 +75,7 @@ export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
 export const justLostNodes = ({ byName, entries, now }: RunFacts): string[] =>
   [...byName.values()]
     .filter(({ name, node }) => {
-      const ready = node?.ready === false ? node.conditions?.find(({ type }) => type === 'Ready') : undefined
+      const ready = node?.ready === false ? findCondition(node.conditions, 'Ready') : undefined
       const sinceMs = now - momentOf(ready?.lastTransitionTime, 0)
       return ready?.status === 'Unknown' && sinceMs < DEFAULT_DURATION_MS && !entries.has(name)
     })

@@ -2,7 +2,7 @@
 
 import type { KubeEvent } from '../../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
-import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
+import type { WorkloadRecord } from '../../../../api/v1alpha1/availability-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { plural } from '../../../../base/plural.ts'
@@ -11,7 +11,7 @@ import { needsNewPlace } from '../../../drain/filters.ts'
 import { controllerKey, podName } from '../../../drain/pod.ts'
 import { named, type Problem } from '../../state/problem.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
-import { byController } from '../evicted-pods.ts'
+import { byController, evictedByUid } from '../evicted-pods.ts'
 import { createdAt, failureOf, isUnready } from '../pod-health.ts'
 import { countReadyFlapping, workloadHealth } from '../workload-health.ts'
 import {
@@ -30,7 +30,9 @@ export const movedControllers = memoize(
   (facts: RunFacts): ReadonlySet<string> => new Set([...startedFirst(facts), ...evictedByUid(facts.lock).keys()]),
 )
 
-const evictedByUid = memoize(({ evicted = [] }: OperationLock) => new Map(evicted.map((one) => [one.uid, one])))
+/** Returns true if the record's workload has yet to recover from its evictions, or has done so during the running batch. */
+export const isMovedByBatch = ({ batch }: RunFacts, { recovered, recoveredAt = '' }: Partial<WorkloadRecord> = {}) =>
+  !recovered || recoveredAt >= (batch?.startedAt ?? '')
 
 /**
  * Returns how many of a controller's pods may be unready, because they were so before the move. A pod that had failed

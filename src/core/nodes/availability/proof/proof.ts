@@ -22,6 +22,7 @@ import { serviceChecks } from '../../state/checks.ts'
 import { isFailedReplacement } from '../../state/ledger.ts'
 import type { Problem } from '../../state/problem.ts'
 import { drainStart, momentOf, nodeDeadline, type RunFacts } from '../../state/run-facts.ts'
+import { POLL_MS } from '../../state/step.ts'
 import { letsPodsWait } from '../../state/surge.ts'
 import { isSuspect } from '../../state/suspect.ts'
 import { displacedPods } from '../evicted-pods.ts'
@@ -30,8 +31,7 @@ import { podState } from '../pod-state.ts'
 import { isDamaged } from '../records/damage.ts'
 import { pendingProblem } from '../recovery.ts'
 import { creationRefusal } from '../refusals/refusals.ts'
-import type { WorkloadHealth } from '../workload-health.ts'
-import { disturbedWorkloads, healthOfPod, needsBatch, workloadHealth } from '../workload-health.ts'
+import { disturbedWorkloads, healthOfPod, needsBatch, type WorkloadHealth, workloadHealth } from '../workload-health.ts'
 import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf, podsOfController } from '../workloads.ts'
 import { failingOnTargets, movedControllers, unreadyOnTargets } from './moved-pods.ts'
 import { checksTargets, testedTargets } from './targets.ts'
@@ -55,7 +55,9 @@ const DEFAULT_SERVICE_SOAK_MS = 60_000
  * The limit on how far soaks extend a batch's deadline, as a multiple of the soak time. Without a limit, a workload
  * that keeps losing pods would restart the soak forever.
  */
-export const MAX_EXTRA_SOAKS = 16
+const MAX_EXTRA_SOAKS = 16
+
+export const maxExtraSoakMs = (facts: RunFacts): number => MAX_EXTRA_SOAKS * (soakMs(facts) + POLL_MS)
 
 export function soakMs(facts: RunFacts): number {
   const { pace } = facts.spec
@@ -142,6 +144,8 @@ export function soakEndsAt(facts: RunFacts): number {
 export const describeTrial = (facts: RunFacts): string =>
   `trying ${someOf(workloadsOnTrial(facts).map(({ name }) => name)) || 'workloads'} on ${facts.profile.words.target}s`
 
+const trialProblem = (facts: RunFacts): Problem => ({ reason: NodeReason.PodsNotReady, message: describeTrial(facts) })
+
 /** Returns true if the workloads on trial are still undecided after `nodeTimeout`. They then stay untried, and hold nothing. */
 export const isTrialOverdue = (facts: RunFacts): boolean =>
   facts.now >= nodeDeadline(facts, facts.lock.trialSince) + soakMs(facts)
@@ -178,9 +182,8 @@ export const hasPodsNeedingBatch = memoize((facts: RunFacts): boolean => {
 export const hasPodsWaitingForBatch = (facts: RunFacts): boolean => letsPodsWait(facts) && hasPodsNeedingBatch(facts)
 
 /** Returns the pod that the batch evicts first to test the changed nodes, or undefined once it has been evicted or the change is proven. */
-export function pendingTrial(facts: RunFacts): TrimmedPod | undefined {
-  const { pod: uid, workload } = facts.batch?.trial ?? {}
-  const pod = findWorkload(facts, workload)?.pods.find(({ metadata }) => metadata.uid === uid)
+export function pendingTrial(facts: RunFacts, trial = facts.batch?.trial): TrimmedPod | undefined {
+  const pod = findWorkload(facts, trial?.workload)?.pods.find(({ metadata }) => metadata.uid === trial?.pod)
   return pod !== undefined && isLive(pod) && lacksProof(facts) ? pod : undefined
 }
 
@@ -217,7 +220,7 @@ export function openTrialProblem(facts: RunFacts): Problem | undefined {
       facts,
       untriedOfBatch(facts).map((workload) => workloadHealth(facts, workload)),
     )
-  return soakProblem(facts) ?? { reason: NodeReason.PodsNotReady, message: describeTrial(facts) }
+  return soakProblem(facts) ?? trialProblem(facts)
 }
 
 /**
@@ -234,9 +237,7 @@ export const MAX_WAIT_BESIDE_PENDING_MS = 300_000
 function soakBesideWaitingPods(facts: RunFacts, isDrained: boolean): Problem | undefined {
   if (!isDrained || facts.profile.fate === 'Returns' || podsOnTrial(facts).length === 0) return undefined
   const isDelayed = facts.now < drainStart(facts) + MAX_WAIT_BESIDE_PENDING_MS && !areTrialsReady(facts)
-  return (
-    soakProblem(facts) ?? (isDelayed ? { reason: NodeReason.PodsNotReady, message: describeTrial(facts) } : undefined)
-  )
+  return soakProblem(facts) ?? (isDelayed ? trialProblem(facts) : undefined)
 }
 
 /**

@@ -26,7 +26,7 @@ import { truncate } from '../../state/step-view.ts'
 import { strandedProblem } from '../recovery.ts'
 import { isLive, nodeNameOf, podsOfController, workloadOfPod } from '../workloads.ts'
 import { movedControllers } from './moved-pods.ts'
-import { describeTrial, hasPodsWaitingForBatch, MAX_EXTRA_SOAKS, nodesAwaitingProof, soakMs } from './proof.ts'
+import { describeTrial, hasPodsWaitingForBatch, maxExtraSoakMs, nodesAwaitingProof, soakMs } from './proof.ts'
 import { isNewOnItsNode, targetNodes } from './targets.ts'
 
 type ServiceSoak = NonNullable<OperationLock['serviceSoak']>
@@ -107,8 +107,7 @@ function withFailure(facts: RunFacts, lock: OperationLock, since: number): Opera
 function withStart(facts: RunFacts, lock: OperationLock, stage: ServiceSoak['stage'], at: number): OperationLock {
   const { batch, serviceSoak: running } = lock
   const addedMs = running?.stage === stage ? at - momentOf(running.since, at) : soakMs(facts) + POLL_MS
-  const mostMs = MAX_EXTRA_SOAKS * (soakMs(facts) + POLL_MS)
-  const soakSeconds = Math.ceil(Math.min(mostMs, (batch?.soakSeconds ?? 0) * 1000 + addedMs) / 1000)
+  const soakSeconds = Math.ceil(Math.min(maxExtraSoakMs(facts), (batch?.soakSeconds ?? 0) * 1000 + addedMs) / 1000)
   return omitUndefined<OperationLock>({
     ...lock,
     serviceSoak: { stage, since: new Date(at).toISOString() },

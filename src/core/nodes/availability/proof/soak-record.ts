@@ -10,16 +10,13 @@ import { areChecksSuspended, serviceChecks } from '../../state/checks.ts'
 import { isSilent } from '../../state/leases.ts'
 import { after } from '../../state/lifetimes.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
-import { POLL_MS } from '../../state/step.ts'
 import { bounded } from '../../state/stored-lists.ts'
 import { arrivedAt } from '../pod-health.ts'
 import { isReadyPod, workloadRecords } from '../workloads.ts'
 import { failingOnTargets, unreadyOnTargets } from './moved-pods.ts'
-import { isTrialOverdue, lacksProof, MAX_EXTRA_SOAKS, nodesOfProof, podsOnTrial, soakingPod, soakMs } from './proof.ts'
+import { isTrialOverdue, lacksProof, maxExtraSoakMs, nodesOfProof, podsOnTrial, soakingPod, soakMs } from './proof.ts'
 import { checksTargets, inheritsTargets, lateReplacements, testedTargets } from './targets.ts'
 import { areTrialsReady, hasTrials, isWitness, untriedOfBatch, witnessesOf, workloadsOnTrial } from './untried.ts'
-
-const NO_SOAK = { soakingPod: undefined, soakUntil: undefined, soakCovers: undefined }
 
 /**
  * Returns the lock with these nodes recorded as changed. The operation's first own change discards any proof that came
@@ -91,7 +88,8 @@ function isInterrupted(facts: RunFacts, { soakCovers, soakUntil }: OperationLock
 const newestOnTrial = (facts: RunFacts): string =>
   formatTimestamp(podsOnTrial(facts).reduce((at, pod) => Math.max(at, arrivedAt(pod)), 0))
 
-const withoutSoak = (lock: OperationLock): OperationLock => omitUndefined<OperationLock>({ ...lock, ...NO_SOAK })
+const withoutSoak = (lock: OperationLock): OperationLock =>
+  omitUndefined<OperationLock>({ ...lock, soakingPod: undefined, soakUntil: undefined, soakCovers: undefined })
 
 /** Returns true if the running soak goes on, with its own pod or with the successor of a deleted one. */
 const goesOn = (facts: RunFacts, lock: OperationLock): boolean =>
@@ -141,7 +139,7 @@ function withPassedSoak(facts: RunFacts, lock: OperationLock): OperationLock {
 function withStartedSoak(facts: RunFacts, lock: OperationLock, pod: TrimmedPod): OperationLock {
   const until = facts.now + soakMs(facts)
   // Only a bounded time is added to the deadline, or a pod that is Ready now and then would keep the batch open forever.
-  const isExtensible = (lock.batch?.soakSeconds ?? 0) * 1000 < MAX_EXTRA_SOAKS * (soakMs(facts) + POLL_MS)
+  const isExtensible = (lock.batch?.soakSeconds ?? 0) * 1000 < maxExtraSoakMs(facts)
   return omitUndefined<OperationLock>({
     ...lock,
     soakingPod: pod.metadata.uid,

@@ -12,7 +12,7 @@ import { keptPods } from '../index.ts'
 import { hasMembers } from '../members.ts'
 import { isFlapping } from '../pod-health.ts'
 import { type WorkloadHealth, workloadHealth } from '../workload-health.ts'
-import { findWorkload, isLive, leavingWorkloads, nodeNameOf } from '../workloads.ts'
+import { leavingWorkloads, nodeNameOf } from '../workloads.ts'
 import { hasPodsWaitingForBatch, lacksProof, nodesAwaitingProof, pendingTrial } from './proof.ts'
 import { fitsOnTarget } from './untried.ts'
 
@@ -71,8 +71,8 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
  */
 export function dueTrialProblem(facts: RunFacts): Problem | undefined {
   const trial = lacksProof(facts) && !hasPodsWaitingForBatch(facts) ? trialPodOf(facts) : undefined
-  const pod = findWorkload(facts, trial?.workload)?.pods.find(({ metadata }) => metadata.uid === trial?.pod)
-  if (pod === undefined || !isLive(pod)) return undefined
+  const pod = trial && pendingTrial(facts, trial)
+  if (pod === undefined) return undefined
   return {
     reason: NodeReason.PodsNotReady,
     message: `${podName(pod)} moves first, to show that a ${facts.profile.words.target} runs pods`,

@@ -13,21 +13,20 @@ import { toleratesCordon } from '../../../drain/pod.ts'
 import { servicesOf } from '../../../drain/services.ts'
 import type { SchedulingFacts } from '../../../placement/model.ts'
 import { successorFits } from '../../../placement/successor-fits.ts'
-import type { RunFacts } from '../../state/run-facts.ts'
-import { momentOf } from '../../state/run-facts.ts'
+import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { arrivedAt } from '../pod-health.ts'
-import type { Workload } from '../workloads.ts'
 import {
   allWorkloads,
   findWorkload,
+  isLeaving,
   isLive,
   isReadyPod,
   isRevised,
-  leavingNodes,
   nodeNameOf,
+  type Workload,
   workloadRecords,
 } from '../workloads.ts'
-import { failingOnTargets, unreadyOnTargets } from './moved-pods.ts'
+import { failingOnTargets, isMovedByBatch, unreadyOnTargets } from './moved-pods.ts'
 import { checksTargets, isNewOnItsNode, testedTargets } from './targets.ts'
 
 /**
@@ -90,10 +89,7 @@ export const movedUntried = memoize((facts: RunFacts): Workload[] =>
 
 /** Returns those of `movedUntried` that the running batch has moved. An earlier trial that was given up does not hold it. */
 export const untriedOfBatch = (facts: RunFacts): Workload[] =>
-  movedUntried(facts).filter(({ uid }) => {
-    const { recovered, recoveredAt = '' } = workloadRecords(facts.lock).get(uid) ?? {}
-    return !recovered || recoveredAt >= (facts.batch?.startedAt ?? '')
-  })
+  movedUntried(facts).filter(({ uid }) => isMovedByBatch(facts, workloadRecords(facts.lock).get(uid)))
 
 /** Returns the untried workloads that have a pod on a target, and so are in their soak or about to begin it. */
 export const workloadsOnTrial = memoize((facts: RunFacts): Workload[] =>
@@ -107,7 +103,7 @@ export const dueEarlyTrials = memoize((facts: RunFacts): TrimmedPod[] =>
       const workload = findWorkload(facts, controller)
       const pod = workload?.pods.find(({ metadata }) => metadata.uid === uid)
       const isDue = workload && pod && isLive(pod) && isUntried(facts, workload) && !failingOnTargets(facts)
-      return isDue && witnessesOf(facts, workload).length === 0 && !leavingNodes(facts).has(nodeNameOf(pod)) ? pod : []
+      return isDue && witnessesOf(facts, workload).length === 0 && !isLeaving(facts, pod) ? pod : []
     },
   ),
 )

@@ -17,8 +17,7 @@ import { someOf } from '../../../../base/some-of.ts'
 import type { ClusterNode, HealthFacts, NodeFacts } from '../../model.ts'
 import { activeChecks, nodeChecks, resultOfCheck } from '../../state/checks.ts'
 import { isRetried } from '../../state/command.ts'
-import type { Barrier } from '../../state/in-service.ts'
-import { barrierId, barrierIdsOf, newBarriersOf } from '../../state/in-service.ts'
+import { type Barrier, barrierId, barrierIdsOf, newBarriersOf } from '../../state/in-service.ts'
 import { describeLoss, type LostResource, lostResources, offerBefore } from '../../state/offer.ts'
 import { overridesOf } from '../../state/overrides.ts'
 import { named, type Problem } from '../../state/problem.ts'
@@ -56,9 +55,11 @@ const isClosed = (facts: RunFacts, watched: WatchedNode): boolean =>
 export const watchedIn = (lock: OperationLock, { status }: ManagedCluster): readonly WatchedNode[] =>
   lock.watched ?? status?.unverifiedNodes ?? []
 
+const watchedNodes = ({ lock, observed }: RunFacts): readonly WatchedNode[] => watchedIn(lock, observed.cluster)
+
 /** Returns the watched nodes that have been changed and have left their batch. */
 export const returnedNodes = memoize((facts: RunFacts): WatchedNode[] =>
-  watchedIn(facts.lock, facts.observed.cluster).filter(({ name }) => {
+  watchedNodes(facts).filter(({ name }) => {
     const member = facts.byName.get(name)
     if (member === undefined || facts.entries.has(name) || isSuspect(member)) return false
     const isInherited = facts.lock.watched === undefined && !facts.profile.recordsRestarts && !differs(facts, member)
@@ -96,17 +97,13 @@ export const closedProblem = (facts: RunFacts): Problem | undefined => problemOf
 /** Describes the new taints and conditions of the nodes that have failed after their change, because those may be the cause. */
 export function describeClosedFailures(facts: RunFacts): string[] {
   const failed = (facts.batch?.nodes ?? []).filter((one) => one.failed && (one.stopRequestedAt ?? one.upgrade))
-  return describeIfClosed(
-    facts,
-    failed.map(({ name }) => name),
-  )
+  const names = failed.map(({ name }) => name)
+  return describeIfClosed(facts, names)
 }
 
 /** Describes how these nodes are closed, if they are. That may be why a DaemonSet has no pod there. */
 export function describeIfClosed(facts: RunFacts, names: readonly string[]): string[] {
-  const closed = watchedIn(facts.lock, facts.observed.cluster).filter(
-    (one) => names.includes(one.name) && isClosed(facts, one),
-  )
+  const closed = watchedNodes(facts).filter((one) => names.includes(one.name) && isClosed(facts, one))
   return [problemOfClosed(facts, closed)?.message ?? []].flat()
 }
 
@@ -150,11 +147,11 @@ export const isUnsettled = (member: ClusterNode): boolean => isOutOfService(memb
  * Returns the watched nodes of earlier batches that a new batch keeps watching. Those that accept pods and pass their
  * checks are marked as verified.
  */
-function stillWatched(facts: RunFacts, stored: readonly WatchedNode[]): WatchedNode[] {
+function stillWatched(facts: RunFacts): WatchedNode[] {
   const returned = returnedNodes(facts)
   const sound = new Set(returned.filter((one) => one.verified || isSound(facts, one)))
   const recent = new Set([...lastFinished(facts), ...(lacksProof(facts) ? returned.slice(-MAX_EARLIER_NODES) : [])])
-  return stored.flatMap((one) => {
+  return watchedNodes(facts).flatMap((one) => {
     if (sound.has(one)) return recent.has(one) ? { ...one, verified: true } : []
     const member = facts.byName.get(one.name)
     return returned.includes(one) || facts.entries.has(one.name) || (member !== undefined && isUnsettled(member))
@@ -177,12 +174,11 @@ const stateBefore = ({ observed }: RunFacts, node: NodeFacts | undefined): NodeB
  */
 export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): WatchedNode[] {
   const { fate, launchesMachines } = facts.profile
-  const stored = watchedIn(facts.lock, facts.observed.cluster)
-  const earlier = stillWatched(facts, stored).filter(({ name }) => !members.some((member) => member.name === name))
+  const earlier = stillWatched(facts).filter(({ name }) => !members.some((member) => member.name === name))
   const claimed = (fate === 'Removed' || launchesMachines ? [] : members).flatMap((member) => {
     const { name, node } = member
     if (node === undefined) return []
-    const previous = isUnsettled(member) ? stored.find((one) => one.name === name) : undefined
+    const previous = isUnsettled(member) ? watchedNodes(facts).find((one) => one.name === name) : undefined
     const { taints, offer, failedControllers } = node.beforeChange ?? previous ?? stateBefore(facts, node)
     if (fate === 'Replaced' && offer === undefined) return []
     return omitUndefined<WatchedNode>({ name, claimedAt: formatTimestamp(facts.now), taints, offer, failedControllers })
@@ -192,9 +188,8 @@ export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): W
 
 /** Returns the `status.operation.watched` with these new or staying nodes, whose present taints and resources are accepted. */
 export function watchedWithNew(facts: RunFacts, members: readonly ClusterNode[]): WatchedNode[] {
-  const { lock, batch, observed } = facts
-  const earlier = watchedIn(lock, observed.cluster).filter(({ name }) => !members.some((one) => one.name === name))
-  const claimedAt = batch?.startedAt ?? lock.startedAt
+  const earlier = watchedNodes(facts).filter(({ name }) => !members.some((one) => one.name === name))
+  const claimedAt = facts.batch?.startedAt ?? facts.lock.startedAt
   const added = members.map(({ name, node }) => ({ name, claimedAt, ...stateBefore(facts, node) }))
   return [...earlier, ...added].slice(-MAX_EVICTED)
 }
@@ -221,7 +216,7 @@ export function unverifiedNodesAfter(facts: RunFacts): WatchedNode[] | undefined
     one.offer !== undefined &&
     (!one.verified || lacksProof(facts)) &&
     returnedNodes(facts).includes(one)
-  const open = watchedIn(facts.lock, facts.observed.cluster).filter((one) => {
+  const open = watchedNodes(facts).filter((one) => {
     const member = facts.byName.get(one.name)
     if (member === undefined) return false
     if (isUnsettled(member) || blamed.includes(one.name)) return true

@@ -25,6 +25,7 @@ import { hasSickPod } from '../sick-workloads.ts'
 import { podWebhooks } from '../webhooks.ts'
 import { workloadHealth } from '../workload-health.ts'
 import {
+  isLeaving,
   isLive,
   isRevised,
   leavingControllers,
@@ -62,13 +63,8 @@ function flappingOf(
   if (record !== undefined) return { flapping: record.flapping ?? 0, flappingPods: record.flappingPods }
   const isOnSuspectNode = (pod: TrimmedPod): boolean => facts.byName.get(nodeNameOf(pod))?.node?.suspect !== undefined
   const found = workload.pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now) && !isOnSuspectNode(pod))
-  return {
-    flapping: found.length,
-    flappingPods: bounded(
-      found.map(({ metadata }) => metadata.uid),
-      MAX_FLAPPING,
-    ),
-  }
+  const uids = found.map(({ metadata }) => metadata.uid)
+  return { flapping: uids.length, flappingPods: bounded(uids, MAX_FLAPPING) }
 }
 
 /**
@@ -120,14 +116,12 @@ function crowdedNodes(
   const crowded = [...Map.groupBy(ready, nodeNameOf)]
     .map(([name, { length }]) => ({ name, members: length }))
     .filter(({ name, members }) => leavingNodes(facts).has(name) && members > 1 && ready.length - members < majority)
-  return bounded(
-    crowded.sort((a, b) => a.name.localeCompare(b.name)),
-    MAX_CROWDED,
-  )
+    .sort((a, b) => a.name.localeCompare(b.name))
+  return bounded(crowded, MAX_CROWDED)
 }
 
 function leavingPrimaries(facts: RunFacts, { pods }: Workload, known: readonly string[] = []): string[] | undefined {
-  const services = pods.flatMap((pod) => (leavingNodes(facts).has(nodeNameOf(pod)) ? primaryServices(facts, pod) : []))
+  const services = pods.flatMap((pod) => (isLeaving(facts, pod) ? primaryServices(facts, pod) : []))
   return bounded([...new Set([...known, ...services.map(({ metadata }) => metadata.uid)])], MAX_SERVICES)
 }
 
