@@ -8,6 +8,7 @@ import type { Note } from '../../plan.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import type { ClusterNode } from '../model.ts'
 import type { ProviderObstacle } from '../provider-facts.ts'
+import { queuedNodes } from '../run/queued-nodes.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { hasMachine, type RunFacts } from '../state/run-facts.ts'
@@ -51,7 +52,7 @@ export function obstacleProblem(facts: RunFacts, leaving: readonly ClusterNode[]
 function allLeaving(facts: RunFacts): ClusterNode[] {
   const { observed, byName } = facts
   if (!(observed.obstacles?.length || observed.obstaclesError) || missingData(observed) !== undefined) return []
-  if (facts.profile.launchesMachines) return workOf(facts).queue.flatMap(({ candidates }) => candidates)
+  if (facts.profile.launchesMachines) return queuedNodes(workOf(facts))
   return scaleTarget(observed)?.nodes.flatMap((name) => byName.get(name) ?? []) ?? []
 }
 

@@ -8,8 +8,6 @@ import { keptProblem } from '../availability/index.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
 import { reasonToGiveBack } from '../availability/proof/live-nodes.ts'
 import { nodesToDrain } from '../availability/workloads.ts'
-import { undrainableNodes } from '../batches/blocked-nodes.ts'
-import { workOf } from '../batches/pick-batch.ts'
 import { isRepeat } from '../batches/signals.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
@@ -27,6 +25,7 @@ import { failStep, isEnding, type NextStep, type StepView, skipStep, withStep } 
 import { growingPool } from './beside-autoscalers.ts'
 import type { Course } from './course.ts'
 import { describeAbandoned, isAbandoned, isDrainAbandoned } from './drain-step.ts'
+import { couldOthersGo } from './queued-nodes.ts'
 import type { Pass } from './store-batch.ts'
 import { subjectOfDoubt } from './suspicion.ts'
 import { freezesOf } from './wait.ts'
@@ -189,13 +188,7 @@ function blockedBeforeOthers({ facts }: Situation, { member }: StepView) {
   const message = 'its drain is blocked, and other nodes can go first'
   const draining = nodesToDrain(facts)
   if (draining[0] !== member || !draining.every((one) => isBlocked(facts, one))) return message
-  return couldOthersGo(facts, member) && message
-}
-
-function couldOthersGo(facts: RunFacts, member: ClusterNode): boolean {
-  const undrainable = undrainableNodes(facts)
-  const candidates = workOf(facts).queue.flatMap((stage) => (stage.group.name === member.group ? stage.candidates : []))
-  return candidates.some(({ name }) => !facts.entries.has(name) && !undrainable.has(name))
+  return couldOthersGo(facts, member.group) && message
 }
 
 /**
@@ -214,7 +207,7 @@ function lacksRoom({ facts, views, pause }: Situation, view: StepView) {
     return 'the nodes in progress have no room together'
   return (
     !facts.lock.withdrawn?.includes(entry.name) &&
-    couldOthersGo(facts, member) &&
+    couldOthersGo(facts, member.group) &&
     'its pods have no room, and other nodes can go first'
   )
 }

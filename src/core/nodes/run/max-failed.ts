@@ -12,14 +12,14 @@ import { testedTargets } from '../availability/proof/targets.ts'
 import { hasTrials } from '../availability/proof/untried.ts'
 import { healthOfPod } from '../availability/workload-health.ts'
 import { podsOn } from '../availability/workloads.ts'
-import { blockedPods, undrainableNodes } from '../batches/blocked-nodes.ts'
-import { workOf } from '../batches/pick-batch.ts'
+import { blockedPods } from '../batches/blocked-nodes.ts'
 import { failedWorkers } from '../limits/set-aside.ts'
 import type { ClusterNode } from '../model.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note, type Step } from '../state/step.ts'
 import type { StepView } from '../state/step-view.ts'
+import { couldOthersGo } from './queued-nodes.ts'
 
 type Verdict = NonNullable<OperationLock['failures']>[number]['verdict']
 
@@ -48,14 +48,6 @@ const isBlocked = (facts: RunFacts, { name }: ClusterNode): boolean =>
   blockedPods(facts, name).length > 0 ||
   podsOn(facts, name).some((pod) => needsNewPlace(pod) && healthOfPod(facts, pod)?.writtenOff.length)
 
-/** Going on with nodes that are all blocked too would only evict their other pods in vain. */
-function hasDrainableNodes(facts: RunFacts): boolean {
-  const undrainable = undrainableNodes(facts)
-  return workOf(facts)
-    .queue.flatMap(({ candidates }) => candidates)
-    .some(({ name }) => !undrainable.has(name) && !facts.entries.has(name))
-}
-
 /** A node that fails again as it did before has cost nothing new, so it needs no proof. */
 function isRepeated({ machine }: ClusterNode, hasBegun: boolean): boolean {
   const { failure } = machine?.command ?? {}
@@ -63,8 +55,9 @@ function isRepeated({ machine }: ClusterNode, hasBegun: boolean): boolean {
 }
 
 function verdictOn(facts: RunFacts, member: ClusterNode, hasBegun: boolean, maxFailed: number): Verdict | undefined {
+  // Going on with nodes that are all blocked too would only evict their other pods in vain.
   if (!hasBegun && isServing(member) && isBlocked(facts, member))
-    return maxFailed > 0 && hasDrainableNodes(facts) ? 'Blocked' : undefined
+    return maxFailed > 0 && couldOthersGo(facts) ? 'Blocked' : undefined
   if (!isRepeated(member, hasBegun) && !isChangeTrusted(facts)) return undefined
   return new Set([...failedWorkers(facts), member.name]).size <= maxFailed ? 'SetAside' : 'OverLimit'
 }

@@ -31,6 +31,7 @@ import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes } from '../state/suspect.ts'
 import { scaleCounts } from '../targets/scale-progress.ts'
 import { formerSettings } from './former-settings.ts'
+import { queuedNodes } from './queued-nodes.ts'
 import { estimateOf } from './turns.ts'
 
 export const isUnfinished = ({ step }: OperationNode): boolean => step === 'Failed' || step === 'Skipped'
@@ -54,7 +55,8 @@ export function operationStatus(input: StatusInput): NodeOperationStatus {
   return sameStatus(operation.status ?? {}, unchanged) ? unchanged : { ...status, gaps }
 }
 
-function progressOf({ operation, step, now, facts }: StatusInput): NodeOperationStatus {
+function progressOf(input: StatusInput): NodeOperationStatus {
+  const { operation, step, now, facts } = input
   const before = operation.status ?? {}
   const phase = step.phase ?? activePhase(facts)
   const ended = ENDS.has(phase)
@@ -67,21 +69,17 @@ function progressOf({ operation, step, now, facts }: StatusInput): NodeOperation
     finishedAt: ended ? (before.finishedAt ?? formatTimestamp(now)) : undefined,
     nodes: nodes.length === 0 ? undefined : nodes,
     message: fitStatus(step.message),
-    hold: holdOf(step, before.hold, now, facts),
+    hold: holdOf(input),
     forcedPods: forcedPodsOf(facts, before),
     result: step.result,
-    conditions: conditionsOf(operation, step, { phase, now }),
+    conditions: conditionsOf(input, phase),
   })
 }
 
-const holdOf = (
-  { hold }: Step,
-  before: OperationHold | undefined,
-  now: number,
-  facts?: RunFacts,
-): OperationHold | undefined =>
-  hold &&
-  omitUndefined<OperationHold>({
+function holdOf({ operation, step: { hold }, now, facts }: StatusInput): OperationHold | undefined {
+  if (hold === undefined) return undefined
+  const before = operation.status?.hold
+  return omitUndefined<OperationHold>({
     ...hold,
     cause: fitStatus(hold.cause),
     since: before?.kind === hold.kind ? before.since : formatTimestamp(now),
@@ -90,6 +88,7 @@ const holdOf = (
       facts?.lock.freeze &&
       bounded((formerSettings(facts) ?? []).flatMap(({ group, image }) => (image ? { group, image } : []))),
   })
+}
 
 const forcedPodsOf = (facts: RunFacts | undefined, before: NodeOperationStatus): NodeOperationStatus['forcedPods'] =>
   facts === undefined ? before.forcedPods : bounded(deletedPods(facts))
@@ -125,9 +124,7 @@ function cancelDeadline(facts: RunFacts): string | undefined {
   return formatTimestamp(Math.ceil(latest / MINUTE_MS) * MINUTE_MS)
 }
 
-type Nodes = NonNullable<NodeOperationStatus['nodes']>
-
-function nodesOf(before: Nodes, present: NonNullable<Step['nodes']>, now: number): Nodes {
+function nodesOf(before: OperationNode[], present: NonNullable<Step['nodes']>, now: number): OperationNode[] {
   const known = new Map(before.map((node) => [node.name, node]))
   return present.slice(0, MAX_BATCH).map((node) => {
     const same = known.get(node.name)
@@ -137,7 +134,8 @@ function nodesOf(before: Nodes, present: NonNullable<Step['nodes']>, now: number
 
 function countsOf(facts: RunFacts): OperationCounts {
   if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
-  const { queue, leftOut } = workOf(facts)
+  const work = workOf(facts)
+  const { leftOut } = work
   const entries = facts.batch?.nodes ?? []
   // Nodes that are blamed for failing pods count as failed. New and staying nodes do not, because they are not part of
   // the work.
@@ -146,9 +144,9 @@ function countsOf(facts: RunFacts): OperationCounts {
   const open = entries.filter(({ name, failed }) => failed === undefined && !leftOut.some((one) => one.name === name))
   const inFlight = open.filter((entry) => !isStaying(entry)).length
   const failed = entries.filter((entry) => entry.failed !== undefined).length + blamed.length
-  const waiting = queue
-    .flatMap(({ candidates }) => candidates)
-    .filter(({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name)).length
+  const waiting = queuedNodes(work).filter(
+    ({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name),
+  ).length
   // Blamed nodes that were counted as done are subtracted again. In a command-line run that applies to all of them,
   // because its count includes the nodes from before a resume.
   const done =
@@ -183,12 +181,8 @@ function estimate(facts: RunFacts, phase: OperationPhase): Pick<Progress, 'eta' 
     : { eta: formatTimestamp(since + leftMs) }
 }
 
-function conditionsOf(
-  operation: NodeOperation,
-  { reason, message }: Step,
-  { phase, now }: { phase: OperationPhase; now: number },
-): Condition[] {
-  const of = (status: Finding['status']): Finding => ({ status, reason, message: fitStatus(message) })
+function conditionsOf({ operation, step, now }: StatusInput, phase: OperationPhase): Condition[] {
+  const of = (status: Finding['status']): Finding => ({ status, reason: step.reason, message: fitStatus(step.message) })
   const failed = phase === OperationPhase.Failed
   const over = ENDS.has(phase)
   return withFindings(

@@ -27,7 +27,6 @@ import { failingCheck, isRepeat, signalProblems } from '../batches/signals.ts'
 import { windowFor } from '../batches/window.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
 import { hasDisruptedService, tooManyDead } from '../limits/repair.ts'
-import { reasonToYield } from '../limits/rival-operation.ts'
 import { isSetAside } from '../limits/set-aside.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
@@ -36,7 +35,7 @@ import { labelling, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
 import { releaseNode } from '../state/action.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
-import { isDue, unplannedOutage } from '../state/command.ts'
+import { isDue } from '../state/command.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
@@ -53,8 +52,9 @@ import {
   type RunFacts,
 } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, holding, note, POLL_MS, type Step } from '../state/step.ts'
-import { growingPool } from './beside-autoscalers.ts'
 import { formerSettingsToStore } from './former-settings.ts'
+import { mustYield } from './interruptions.ts'
+import { queuedNodes } from './queued-nodes.ts'
 import { freezesOf, frozen, wait } from './wait.ts'
 
 /** The parts of planning between batches that differ among restarts, rotations and retirements. */
@@ -68,13 +68,7 @@ export interface Procedure {
 export const IN_PLACE: Procedure = {
   pick: pickBatch,
   start: (facts, pick) =>
-    labelling(
-      taintWaitingNodes(
-        facts,
-        workOf(facts).queue.flatMap(({ candidates }) => candidates),
-      ),
-      'tainting the nodes that are still to go',
-    ) ??
+    labelling(taintWaitingNodes(facts, queuedNodes(workOf(facts))), 'tainting the nodes that are still to go') ??
     awaitJobs(facts, pick) ??
     claim(facts, pick),
 }
@@ -127,8 +121,7 @@ export function cancelled(facts: RunFacts): Step | undefined {
   return end(facts, cancellation(facts.observed, `after ${plural(done, 'node')}${failure}`))
 }
 
-const fatalProblem = (facts: RunFacts): Problem | undefined =>
-  reasonToYield(facts.observed) ?? unplannedOutage(facts.observed) ?? growingPool(facts) ?? tooManyDead(facts)
+export const fatalProblem = (facts: RunFacts): Problem | undefined => mustYield({ facts }) ?? tooManyDead(facts)
 
 function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))

@@ -18,8 +18,7 @@ import { findWorkload, nameWithKind } from '../availability/workloads.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { unreadyHint } from '../batches/preflight.ts'
 import { describeGaps, namesOfOngoingGaps } from '../gaps/report-gaps.ts'
-import type { LeftOut } from '../limits/left-out.ts'
-import { isWorthNaming } from '../limits/left-out.ts'
+import { isWorthNaming, type LeftOut } from '../limits/left-out.ts'
 import { hasDisruptedService } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import { excludingDaemons } from '../neighbours/guards.ts'
@@ -34,11 +33,11 @@ import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../state/suspect.ts'
-import { alsoBlocked } from './also-blocked.ts'
 import { describeClosedSpares } from './beside-autoscalers.ts'
 import { formerSettings } from './former-settings.ts'
 import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
+import { alsoBlocked } from './queued-nodes.ts'
 import { describeRefusedWrites } from './refused-writes.ts'
 import {
   isChangeInDoubt,
@@ -129,7 +128,7 @@ function causeOf(facts: RunFacts, outcome: Outcome): string {
 
 function details(facts: RunFacts, outcome: Outcome, interruptions: readonly string[]): string {
   const error = lastError(facts, outcome)
-  const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
+  const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)?.map(({ name }) => name)) || []
   return [
     outcome.phase === 'Failed' ? undefined : outcome.message,
     // A long error must not push the outages beyond the limit of the message.
@@ -140,10 +139,7 @@ function details(facts: RunFacts, outcome: Outcome, interruptions: readonly stri
     ...neverTried(facts, outcome),
     ...sameChange(facts),
     ...describeClosedSpares(facts),
-    ...list(
-      'Not recovered yet, which holds the next operation',
-      short.map(({ name }) => name),
-    ),
+    ...list('Not recovered yet, which holds the next operation', short),
     ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
     ...list('Deleted during the rollout', facts.lock.gone ?? []),
   ]
@@ -189,14 +185,11 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
       ...describeClosedFailures(facts),
       ...(outcome.phase === 'Cancelled' ? describeUnsoundNodes(facts) : []),
       ...(outcome.phase === 'Succeeded' ? [] : untestedFailures(facts, outcome)),
-      ...refusedWrites(facts, outcome),
+      ...(outcome.reason === NodeReason.NodeWriteRefused ? [] : describeRefusedWrites(facts)),
     ]),
   ]
   return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)
 }
-
-const refusedWrites = (facts: RunFacts, { reason }: Outcome): string[] =>
-  reason === NodeReason.NodeWriteRefused ? [] : describeRefusedWrites(facts)
 
 const hasUnclearSurge = ({ observed }: RunFacts): boolean => settledLedger(observed).surges?.some(isUnclear) ?? false
 

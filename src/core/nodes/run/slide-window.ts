@@ -10,7 +10,6 @@ import { type BatchSelection, pickBatch, placesIn, workOf } from '../batches/pic
 import { preflight } from '../batches/preflight.ts'
 import type { Stage } from '../batches/stages.ts'
 import { needsBatches, placeHolders, whyWindowIsClosed } from '../batches/window.ts'
-import { tooManyDead } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import { markOldNodes, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
@@ -23,8 +22,8 @@ import { named, type Problem } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { hooksAfterTurns } from './hook-steps.ts'
-import { mustYield } from './interruptions.ts'
-import { claim, readmitCheckedNodes } from './plan-next.ts'
+import { claim, fatalProblem, readmitCheckedNodes } from './plan-next.ts'
+import { queuedNodes } from './queued-nodes.ts'
 import type { Pass } from './store-batch.ts'
 import { freezesOf } from './wait.ts'
 
@@ -39,7 +38,7 @@ function takesNodes({ facts, batch, pause }: Pass): boolean {
   if (batch.window === undefined || batch.window.joined >= MAX_BATCH / 2 || pause.length > 0) return false
   if (isCancelled(facts.observed) || freezesOf(facts).length + owedHooks(facts).length > 0) return false
   if (hooksAfterTurns(facts).some(({ next }) => next && 'failure' in next)) return false
-  return (mustYield({ facts }) ?? tooManyDead(facts) ?? deferred(facts)) === undefined && hasFreshChecks(facts)
+  return (fatalProblem(facts) ?? deferred(facts)) === undefined && hasFreshChecks(facts)
 }
 
 function mayBegin({ facts, batch, course, views }: Pass, members: readonly ClusterNode[]): boolean {
@@ -95,7 +94,6 @@ export function reopenFinishedNodes(facts: RunFacts): NodeAction[] {
   if (profile.launchesMachines)
     return markOldNodes(facts).filter((one) => one.kind === 'LabelNode' && one.rotation === 'updated')
   if (profile.fate !== 'Returns') return []
-  const waiting = workOf(facts).queue.flatMap(({ candidates }) => candidates)
-  const actions = readmitCheckedNodes(facts)?.actions ?? taintWaitingNodes(facts, waiting)
+  const actions = readmitCheckedNodes(facts)?.actions ?? taintWaitingNodes(facts, queuedNodes(workOf(facts)))
   return actions.filter((action) => 'node' in action && !entries.has(action.node))
 }
