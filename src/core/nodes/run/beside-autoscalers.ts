@@ -17,11 +17,9 @@ import { forNodes } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isDue } from '../state/command.ts'
 import { isInOldPool } from '../state/make-room.ts'
-import type { Problem } from '../state/problem.ts'
-import { named } from '../state/problem.ts'
+import { named, type Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import type { Step } from '../state/step.ts'
-import { instead } from '../state/step.ts'
+import { instead, type Step } from '../state/step.ts'
 import { blamedNodes, isSuspect, suspectNode } from '../state/suspect.ts'
 import { withoutRefused } from './refused-writes.ts'
 
@@ -82,13 +80,10 @@ export function growingPool(facts: RunFacts): Problem | undefined {
 
 /** Returns the empty workers that have joined during a removal in which moved pods have failed on another new node. */
 function sparesBesideSuspects(facts: RunFacts): ClusterNode[] {
-  const { members } = facts.observed
+  const joined = facts.profile.fate === 'Removed' ? facts.observed.members.filter((one) => hasJoined(facts, one)) : []
   const isBlamed = (member: ClusterNode): boolean => blamedNodes(facts.lock).includes(member.name)
-  const { blamed = [], others = [] } = Object.groupBy(
-    facts.profile.fate === 'Removed' ? members.filter((one) => hasJoined(facts, one)) : [],
-    (one) => (isBlamed(one) ? 'blamed' : 'others'),
-  )
-  return blamed.length === 0 ? [] : others.filter(({ name }) => !podsOn(facts, name).some(needsNewPlace))
+  if (!joined.some(isBlamed)) return []
+  return joined.filter((one) => !isBlamed(one) && !podsOn(facts, one.name).some(needsNewPlace))
 }
 
 /**
@@ -102,9 +97,6 @@ export const closeSpares = (facts: RunFacts): NodeAction[] =>
 
 export function describeClosedSpares(facts: RunFacts): string[] {
   const closed = sparesBesideSuspects(facts).filter(({ node }) => node?.cordon === 'foreign')
-  return closed.length === 0
-    ? []
-    : [
-        `Cordoned and left to the autoscaler, because they came with the suspect node: ${named(closed)}. The autoscaler may add more such nodes until you correct or delete their pool`,
-      ]
+  const message = `Cordoned and left to the autoscaler, because they came with the suspect node: ${named(closed)}. The autoscaler may add more such nodes until you correct or delete their pool`
+  return closed.length === 0 ? [] : [message]
 }

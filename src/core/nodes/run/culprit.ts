@@ -12,8 +12,7 @@ import { testedTargets } from '../availability/proof/targets.ts'
 import { shortfall, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nodeNameOf } from '../availability/workloads.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { momentOf, nodeDeadline } from '../state/run-facts.ts'
+import { momentOf, nodeDeadline, type RunFacts } from '../state/run-facts.ts'
 import { PATIENCE_MS } from './suspicion.ts'
 
 /**

@@ -22,14 +22,14 @@ import { truncate } from '../state/step-view.ts'
 import { PATIENCE_MS, storeSuspicion, unique } from './suspicion.ts'
 
 /** The outcome or the freeze that the operation is about to store, if any. */
-type Ending = Pick<Outcome, 'reason' | 'message'> | undefined
+export type Ending = Pick<Outcome, 'reason' | 'message'> | undefined
 
 interface Fault {
   readonly nodes: readonly { readonly name: string }[]
   readonly causes: readonly string[]
 }
 
-const isBatchOverdue = (facts: RunFacts): boolean => facts.batch !== undefined && facts.now >= deadlineOf(facts)
+export const isBatchOverdue = (facts: RunFacts): boolean => facts.batch !== undefined && facts.now >= deadlineOf(facts)
 
 function failedChecks(facts: RunFacts, ending: Ending): Fault | undefined {
   if (ending?.reason !== NodeReason.NodeCheckFailing) return undefined
@@ -52,18 +52,8 @@ function failedDaemons(facts: RunFacts, ending: Ending): Fault | undefined {
   const broken = brokenDaemons(facts, PATIENCE_MS, isOverdue)
   const problem = problemOfDaemons(facts, broken)
   const nodes = broken.map(({ node }) => node)
-  return (
-    problem && {
-      nodes,
-      causes: [
-        ...describeIfClosed(
-          facts,
-          nodes.map(({ name }) => name),
-        ),
-        problem.message,
-      ],
-    }
-  )
+  const names = nodes.map(({ name }) => name)
+  return problem && { nodes, causes: [...describeIfClosed(facts, names), problem.message] }
 }
 
 export function suspectForOwnFault(facts: RunFacts, ending: Ending): Step | undefined {

@@ -11,11 +11,10 @@
  * failing service check.
  */
 
-import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import { containerStatusesOf } from '../../../api/builtin/pod.ts'
+import { containerStatusesOf, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
-import type { OperationLock, Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Suspicion } from '../../../api/v1alpha1/proof-status.ts'
 import { controllerKey, ownerName } from '../../drain/pod.ts'
@@ -37,18 +36,16 @@ import { excludeUntilUncordoned } from '../neighbours/guards.ts'
 import { labelling } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import type { Problem } from '../state/problem.ts'
-import { named } from '../state/problem.ts'
+import { named, type Problem } from '../state/problem.ts'
 import { recordsThisRestart } from '../state/restart.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { deadlineOf, momentOf, nodeTimeoutMs } from '../state/run-facts.ts'
+import { momentOf, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { cordonAsSuspect, forgetUncordoned, suspectNode } from '../state/suspect.ts'
 import { closeSpares } from './beside-autoscalers.ts'
 import { reopenChosenNodes } from './chosen-nodes.ts'
 import { longestRun, withCulprit } from './culprit.ts'
-import { suspectForOwnFault } from './node-faults.ts'
+import { type Ending, isBatchOverdue, suspectForOwnFault } from './node-faults.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
   fitsOutside,
@@ -78,7 +75,7 @@ export function withSuspects(facts: RunFacts, plan: (facts: RunFacts) => Step): 
   if (suspicion === undefined) {
     const planned = plan(facts)
     return (
-      raiseSuspicion(facts, planned) ??
+      raiseSuspicion(facts, outcomeOf(planned)) ??
       labelling(forgetUncordoned(observed.members), 'updating suspect nodes') ??
       planned
     )
@@ -86,6 +83,14 @@ export function withSuspects(facts: RunFacts, plan: (facts: RunFacts) => Step): 
   const isBatchOver = batch === undefined || outcome !== undefined
   if (!isBatchOver) return plan(facts)
   return reopenChosenNodes(facts) ?? resolve(facts, suspicion, plan)
+}
+
+const unreadyPods = (facts: RunFacts, { controllers }: Suspicion): TrimmedPod[] =>
+  controllers.flatMap((uid) => unreadySuccessors(facts, uid).unready)
+
+function unreadyOnSuspects(facts: RunFacts, suspicion: Suspicion): TrimmedPod[] {
+  const suspects = new Set(suspicion.nodes)
+  return unreadyPods(facts, suspicion).filter((pod) => suspects.has(nodeNameOf(pod)))
 }
 
 function resolve(facts: RunFacts, suspicion: Suspicion, plan: (facts: RunFacts) => Step): Step {
@@ -104,31 +109,28 @@ const TIMEOUTS: ReadonlySet<string | undefined> = new Set([
 const endingOf = (lock: OperationLock | undefined) => lock?.outcome ?? lock?.freeze
 
 /** Returns the outcome or the freeze that the step is about to store. */
-const outcomeOf = ({ actions = [] }: Step): Pick<Outcome, 'reason' | 'message'> | undefined =>
+const outcomeOf = ({ actions = [] }: Step): Ending =>
   actions.flatMap((action) => (action.kind === 'SetCluster' && endingOf(action.status.operation)) || [])[0]
 
-const givesUpOnPods = (planned: Step): boolean => TIMEOUTS.has(outcomeOf(planned)?.reason)
+function raiseSuspicion(facts: RunFacts, ending: Ending): Step | undefined {
+  if ((endingOf(facts.lock) ?? facts.lock.scale?.removingSince) !== undefined) return undefined
+  return suspectForOwnFault(facts, ending) ?? suspectForPods(facts, ending) ?? suspectForService(facts)
+}
 
-const raiseSuspicion = (facts: RunFacts, planned: Step): Step | undefined =>
-  (endingOf(facts.lock) ?? facts.lock.scale?.removingSince) === undefined
-    ? (suspectForOwnFault(facts, outcomeOf(planned)) ?? suspectForPods(facts, planned) ?? suspectForService(facts))
-    : undefined
-
-function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
-  const { lock, batch, now } = facts
+function overduePods(facts: RunFacts, ending: Ending): readonly TrimmedPod[] {
+  const { lock, now } = facts
   const { unready, failing } = unreadyOnTargets(facts)
   // A pod that is unready but not failing counts only if it has had its node for half of `nodeTimeout`. A pod that
   // was scheduled just before the deadline has had no time to start.
   const slow = unready.filter((pod) => now - scheduledAt(pod) >= nodeTimeoutMs(facts) / 2)
-  if (givesUpOnPods(planned) || (batch !== undefined && now >= deadlineOf(facts)))
-    return [...new Set([...failing, ...slow])]
+  if (TIMEOUTS.has(ending?.reason) || isBatchOverdue(facts)) return [...new Set([...failing, ...slow])]
   const isOnTrial = workloadsOnTrial(facts).some(({ pods }) => failing.some((pod) => pods.includes(pod)))
   const isUrgent = !lock.proven || isOnTrial || hasPodsNeedingBatch(facts)
   return isUrgent && now >= momentOf(lock.failingSince, now) + PATIENCE_MS ? failing : []
 }
 
-function suspectForPods(facts: RunFacts, planned: Step): Step | undefined {
-  const pods = overduePods(facts, planned)
+function suspectForPods(facts: RunFacts, ending: Ending): Step | undefined {
+  const pods = overduePods(facts, ending)
   if (pods.length === 0) return undefined
   const mayNeedDrainedPods =
     hasPodsWaitingForBatch(facts) && pods.every((pod) => containerStatusesOf(pod).some(hasCrashedBefore))
@@ -147,11 +149,9 @@ function suspectForPods(facts: RunFacts, planned: Step): Step | undefined {
  */
 function awaitRecoveryInPlace(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   if (facts.now >= momentOf(suspicion.waitUntil, 0) || isCancelled(facts.observed)) return undefined
-  return suspicion.controllers.some((uid) => unreadySuccessors(facts, uid).unready.length > 0)
-    ? waitingFor(
-        facts,
-        `the pods that fail on ${named(suspicion.nodes)} may recover, now that the drained nodes are back`,
-      )
+  const message = `the pods that fail on ${named(suspicion.nodes)} may recover, now that the drained nodes are back`
+  return unreadyPods(facts, suspicion).length > 0
+    ? waitingFor(facts, message)
     : storeSuspicion(facts, { ...suspicion, culprit: 'Drain', concluded: true })
 }
 
@@ -179,9 +179,7 @@ function widened(facts: RunFacts, suspicion: Suspicion): Suspicion {
  * those would leave the cluster without room, and could show nothing. If the pods fail on several already, the test is over.
  */
 function narrowed(facts: RunFacts, suspicion: Suspicion): Suspicion {
-  const pods = suspicion.controllers
-    .flatMap((uid) => unreadySuccessors(facts, uid).unready)
-    .filter((pod) => suspicion.nodes.includes(nodeNameOf(pod)))
+  const pods = unreadyOnSuspects(facts, suspicion)
   const fitsOnlyOnChanged =
     pods.some((pod) => fitsOutside(facts, pod, new Set([nodeNameOf(pod)]))) &&
     !pods.some((pod) => fitsOutside(facts, pod, testedTargets(facts)))
@@ -194,11 +192,8 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
   const suspicion = widened(facts, stored.movingSince === undefined ? narrowed(facts, stored) : stored)
   if (!sameStatus(stored, suspicion)) return storeSuspicion(facts, suspicion)
   const suspects = new Set(suspicion.nodes)
-  const { movable = [], pinned = [] } = Object.groupBy(
-    suspicion.controllers
-      .flatMap((uid) => unreadySuccessors(facts, uid).unready)
-      .filter((pod) => suspects.has(nodeNameOf(pod))),
-    (pod) => (fitsOutside(facts, pod, suspects) ? 'movable' : 'pinned'),
+  const { movable = [], pinned = [] } = Object.groupBy(unreadyOnSuspects(facts, suspicion), (pod) =>
+    fitsOutside(facts, pod, suspects) ? 'movable' : 'pinned',
   )
   const due = facts.now < momentOf(suspicion.movingSince, 0) + PATIENCE_MS ? movable : []
   const move = { purpose: 'MoveFailingPod', movable: due, pinned, targets: testedTargets(facts) } as const
@@ -229,7 +224,8 @@ function exclusion(facts: RunFacts, node: NodeFacts): NodeAction[] {
   return isNeeded ? [] : [excludeUntilUncordoned(node) ?? []].flat()
 }
 
-function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raisedBy }: Suspicion): Problem {
+function problemOf(facts: RunFacts, suspicion: Suspicion): Problem {
+  const { culprit, cause, controllers, nodes, raisedBy } = suspicion
   // A frozen operation has no result yet, whose first line would name the suspect nodes.
   const headline = facts.profile.freezes
     ? [
@@ -241,7 +237,7 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raised
     : ''
   if (culprit === 'Nodes') return { reason: NodeReason.NodeSuspect, message: headline + cause }
   if (raisedBy === 'ServiceCheck') return { reason: NodeReason.HealthCheckFailing, message: cause }
-  const pods = controllers.flatMap((uid) => unreadySuccessors(facts, uid).unready)
+  const pods = unreadyPods(facts, suspicion)
   const failure = pods.map((pod) => failureOnNode(facts, pod)).find(Boolean)
   const workloads = unique(
     controllers.flatMap((uid) => findWorkload(facts, uid)?.name ?? []).concat(pods.map(ownerName)),

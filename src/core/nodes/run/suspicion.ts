@@ -15,8 +15,7 @@ import type { NodeAction } from '../state/action.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { named } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
-import type { Step } from '../state/step.ts'
-import { holding, POLL_MS, report } from '../state/step.ts'
+import { holding, POLL_MS, report, type Step } from '../state/step.ts'
 import { cordonAsSuspect } from '../state/suspect.ts'
 
 /**

@@ -101,15 +101,13 @@ function judge(facts: RunFacts, suspicion: Suspicion): Step {
       `the service suffers, and the pods on ${where} could not be moved to test whether the change is the cause${because}`,
     )
   const movedAt = momentOf(suspicion.movedAt, 0)
+  const suffered = `the service suffered while moved pods ran on ${where}`
   // A run may be resumed without its checks.
   const hasChecks = serviceChecks(facts).length > 0
   if (hasChecks && hasPassedSoak(facts, movedAt))
-    return conclude('Nodes', `the service suffered while moved pods ran on ${where}, and recovered once they had left`)
+    return conclude('Nodes', `${suffered}, and recovered once they had left`)
   if (!hasChecks || isCancelled(facts.observed))
-    return conclude(
-      'Nodes',
-      `the service suffered while moved pods ran on ${where}, and the test of that was cancelled`,
-    )
+    return conclude('Nodes', `${suffered}, and the test of that was cancelled`)
   if (facts.now < movedAt + Math.max(TEST_MS, 2 * soakMs(facts)))
     return waitingFor(facts, `the moved pods have left ${where}; the service checks now show whether that has helped`)
   const remainder = left === 0 ? '' : `, although ${plural(left, 'pod')} could not leave${because}`
