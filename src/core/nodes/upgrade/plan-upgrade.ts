@@ -130,11 +130,9 @@ function callProvider(facts: RunFacts, entry: BatchNode, { machine, node, versio
 }
 
 function verify(facts: RunFacts, member: ClusterNode): NextStep {
-  const isSilent = member.type === 'control' && !facts.observed.serving.has(member.name)
-  return (
-    awaitHealth(facts, member, () => false) ??
-    (isSilent
-      ? { step: 'Verifying', waits: 'its API server does not answer yet' }
-      : (awaitDaemons(facts, member) ?? uncordon(member)))
-  )
+  const waiting = awaitHealth(facts, member, () => false)
+  if (waiting !== undefined) return waiting
+  if (member.type === 'control' && !facts.observed.serving.has(member.name))
+    return { step: 'Verifying', waits: 'its API server does not answer yet' }
+  return awaitDaemons(facts, member) ?? uncordon(member)
 }

@@ -3,6 +3,7 @@
 import { LAST_APPLIED } from '../../../api/last-applied.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { isRecord } from '../../../base/is-record.ts'
+import { parseJson } from '../../../base/parse-json.ts'
 
 export interface RemovedApi {
   /** The first minor release of Kubernetes that does not serve this API version. */
@@ -57,8 +58,9 @@ const CONTROL_PLANE = /^(kube-apiserver|kube-controller-manager|kube-scheduler|k
  * each client's latest entry counts, because the entries of plain updates outlive a migration.
  */
 export function writerUsing({ metadata }: KubeObject, apiVersion: string): string | undefined {
-  const lastApplied = lastAppliedVersion(metadata.annotations?.[LAST_APPLIED])
-  if (lastApplied === apiVersion) return 'kubectl apply'
+  // Anyone can write the annotation, so invalid JSON is ignored.
+  const lastApplied = parseJson(metadata.annotations?.[LAST_APPLIED] ?? '{}')
+  if (isRecord(lastApplied) && lastApplied['apiVersion'] === apiVersion) return 'kubectl apply'
   // The times in `managedFields` are whole seconds. Within one second, a write in another API version counts as the later one.
   const order = (entry: Record<string, unknown>): string =>
     `${entry['time']} ${entry['apiVersion'] === apiVersion ? 0 : 1}`
@@ -76,12 +78,3 @@ export function writerUsing({ metadata }: KubeObject, apiVersion: string): strin
  * count as one client.
  */
 const clientOf = ({ manager }: Record<string, unknown>): string => String(manager).replace(/^kubectl-.*/, 'kubectl')
-
-function lastAppliedVersion(annotation = '{}'): unknown {
-  try {
-    return JSON.parse(annotation)?.apiVersion
-  } catch {
-    // Anyone can write the annotation, so invalid JSON is ignored.
-    return undefined
-  }
-}
