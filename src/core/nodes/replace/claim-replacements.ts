@@ -96,16 +96,12 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
   const { observed } = facts
   const { members } = pick
   const group = pick.group.name
-  const { nodes, ...begun } = batchWith(
-    facts,
-    pick,
-    members.map((member) => entryFor(facts, member)),
-  )
+  const entries = members.map((member) => entryFor(facts, member))
+  const begun = batchWith(facts, pick, entries)
   const batch = omitUndefined<Batch>({
     ...begun,
-    nodes,
     surge: surges(facts, members) || needsRoomFirst(facts, members) || undefined,
-    outdated: othersInGroup(facts, { group, nodes }).filter((member) => differs(facts, member)).length,
+    outdated: othersInGroup(facts, { group, nodes: begun.nodes }).filter((member) => differs(facts, member)).length,
   })
   const ledger = observed.capabilities.scalingGroups ? withSurge(facts, batch) : withReplacements(facts, members)
   const status = omitUndefined<ManagedClusterStatus>({

@@ -14,6 +14,7 @@ import { inheritanceOf, lastingTaints } from '../state/inheritance.ts'
 import { isInLedger, type Ledger, replacementRecordOf, surgeOf } from '../state/ledger.ts'
 import { offerBefore } from '../state/offer.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { bounded } from '../state/stored-lists.ts'
 
 export function withExpectations(facts: RunFacts, members: readonly ClusterNode[], { replacements, surges }: Ledger) {
   const { observed } = facts
@@ -72,6 +73,6 @@ function daemonSetsBefore({ observed, lock }: RunFacts, members: readonly Cluste
   const everywhere = lock.batches === undefined ? healthyDaemonSets(scheduling) : []
   // DaemonSets are also judged on the batch's nodes alone, because in a large cluster nearly every DaemonSet has an unready pod somewhere.
   const nodes = scheduling.nodes.filter(({ metadata }) => members.some(({ name }) => name === metadata.name))
-  const names = [...new Set([...stillAwaited, ...everywhere, ...healthyDaemonSets({ ...scheduling, nodes })])]
-  return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
+  const onBatch = healthyDaemonSets({ ...scheduling, nodes })
+  return bounded([...new Set([...stillAwaited, ...everywhere, ...onBatch])], MAX_BATCH)
 }

@@ -60,10 +60,8 @@ export function awaitMachine(facts: RunFacts, member: ClusterNode, step: Moment)
   const check = checkAt(facts, node, step)
   if (check.isFree || [check, checkAt(facts, node, 'Claimed')].some(cannotCheck)) return undefined
   const { name, holders } = check
-  if (holders !== '' && facts.now >= deadlineOf(facts, node) - nodeTimeoutMs(facts) / 2) {
-    const why = `not restarted, because ${holders}: try again later, or use --ignore-locks`
-    return skipStep(why)
-  }
+  if (holders !== '' && facts.now >= deadlineOf(facts, node) - nodeTimeoutMs(facts) / 2)
+    return skipStep(`not restarted, because ${holders}: try again later, or use --ignore-locks`)
   const timeout = holders === '' ? settings.timeout : nodeTimeoutOf(facts.spec)
   const action = createJob(facts, {
     name,

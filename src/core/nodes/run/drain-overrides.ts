@@ -64,6 +64,6 @@ function successorsCanRun({ observed, batch, requires }: RunFacts): boolean {
 }
 
 export function forcedAfter({ drainTimeout }: Pick<NodeOperationSpec, 'drainTimeout'>): Partial<DrainPolicy> {
-  const timeoutMs = parseDuration(drainTimeout ?? '')
+  const timeoutMs = parseDuration(drainTimeout)
   return timeoutMs === undefined ? {} : { timeoutMs, onTimeout: 'Force' }
 }

@@ -7,8 +7,7 @@ import type { Batch } from '../../../api/v1alpha1/batch-status.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ManagedClusterStatus, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
-import type { NodeAction } from '../state/action.ts'
-import { takesNodeDown } from '../state/action.ts'
+import { type NodeAction, takesNodeDown } from '../state/action.ts'
 
 export const Freshness = {
   /**

@@ -70,13 +70,8 @@ export function recordLostCordons(facts: RunFacts, views: readonly StepView[]): 
   return {
     actions: [setLock(observed.cluster, { ...lock, lostCordons: [...kept, ...changed].slice(-MAX_BATCH) })],
     notes: changed.map((one) => {
-      const about = aboutNode(one.name, byName.get(one.name)?.node?.uid)
-      return note(
-        NodeReason.CordonLost,
-        `somebody uncordoned a node in progress: ${nameWithPods(one)}`,
-        'Warning',
-        about,
-      )
+      const message = `somebody uncordoned a node in progress: ${nameWithPods(one)}`
+      return note(NodeReason.CordonLost, message, 'Warning', aboutNode(one.name, byName.get(one.name)?.node?.uid))
     }),
     reason: NodeReason.BatchClaimed,
     message: summary(views),

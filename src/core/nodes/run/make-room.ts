@@ -39,8 +39,7 @@ import { isStaying } from '../state/command.ts'
 import { makesRoom, nodesWithRoomMade, oldPoolLabels, unboundPlaceholders } from '../state/make-room.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import type { Step } from '../state/step.ts'
-import { instead, note, POLL_MS } from '../state/step.ts'
+import { instead, note, POLL_MS, type Step } from '../state/step.ts'
 import { freezesOf, giveUp, wait } from './wait.ts'
 
 type Write = Extract<NodeAction, { kind: 'WritePlaceholder' }>

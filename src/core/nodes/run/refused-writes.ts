@@ -11,8 +11,7 @@ import { isStaying } from '../state/node-progress.ts'
 import { fail } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
 import { deadlineOf, nodeTimeoutMs, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
-import type { Step } from '../state/step.ts'
-import { holding } from '../state/step.ts'
+import { holding, type Step } from '../state/step.ts'
 import { failStep, type StepView, withStep } from '../state/step-view.ts'
 
 /** How long an operation that is ending keeps retrying a refused write, in case somebody is just editing the admission policy. */

@@ -11,9 +11,9 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { ManagedClusterStatus, OperationLock, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedClusterStatus, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
-import type { OperationType } from '../../../api/v1alpha1/node-phases.ts'
+import type { ClusterState, OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { openBudgetsAfter } from '../availability/closed-budgets.ts'
@@ -34,7 +34,7 @@ import { type Ledger, settledLedger } from '../state/ledger.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { endsBeforeWork } from '../state/operation.ts'
 import { missingData } from '../state/problem.ts'
-import { isProviderLost, isServing, type RunFacts } from '../state/run-facts.ts'
+import { isProviderLost, isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes } from '../state/suspect.ts'
@@ -73,16 +73,11 @@ function canRelease(facts: RunFacts, member: ClusterNode, node: NodeFacts): bool
   if (isProviderLost(facts)) return node.ready
   if (facts.profile.launchesMachines) return isServing(member)
   const entry = facts.entries.get(member.name)
-  if (entry !== undefined) {
-    if (neverWentDown(facts, entry, member)) return true
-    return member.machine?.state === 'Running' && node.ready && hasRestarted(entry, member)
-  }
-  return isBack(member, node)
+  const isUp = isRunning(member) && node.ready
+  // A node of an earlier run is back if it is Ready, and has either a new boot ID or Kobe's cordon but no mark.
+  if (entry === undefined) return isUp && node.mark !== node.bootId
+  return neverWentDown(facts, entry, member) || (isUp && hasRestarted(entry, member))
 }
-
-/** Whether a node of an earlier run is back: Ready, and either with a new boot ID or with Kobe's cordon but no mark. */
-const isBack = (member: ClusterNode, node: NodeFacts): boolean =>
-  member.machine?.state === 'Running' && node.ready && node.mark !== node.bootId
 
 /**
  * Returns true if the cleanup has to wait because machines or Nodes cannot be read. It does not wait for the machines
@@ -97,7 +92,8 @@ function isBlind(facts: RunFacts): boolean {
 export const WITHOUT_NODES: ReadonlySet<OperationType> = new Set(['Start', 'Stop', 'Destroy'])
 
 export function planRelease(facts: RunFacts, outcome: Outcome): Step {
-  const { reason, message } = outcome
+  const { message } = outcome
+  const reason = outcome.reason as NodeReason
   if (isBlind(facts)) {
     const waits = `waiting to clean up: ${missingData(facts.observed)?.message}`
     return { ...report(NodeReason.NoData, waits, 'Warning'), wakeAt: [facts.now + POLL_MS] }
@@ -107,7 +103,7 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
     const notes = actions
       .filter((action) => action.kind === 'ReleaseNode')
       .map(({ node, uid }) => note(NodeReason.Uncordoning, `${node} is back in service`, 'Info', aboutNode(node, uid)))
-    return { actions, notes, reason: reason as NodeReason, message }
+    return { actions, notes, reason, message }
   }
   // This reconcile writes the final status of the operation. The next one sees it and unlocks the cluster. If the
   // ManagedCluster is being deleted, the Event has to say what is left behind, because no `lastError` will remain and
@@ -117,13 +113,11 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   return {
     phase: outcome.phase,
     notes: [
-      note(reason as NodeReason, left === undefined ? message : `${message}. ${left}`, level),
+      note(reason, left === undefined ? message : `${message}. ${left}`, level),
       ...describeInterruptions(facts).map((what) => note(NodeReason.Interruption, what, 'Warning')),
     ],
     reason:
-      outcome.phase === 'Succeeded' && remainingFailure(facts).length > 0
-        ? NodeReason.EarlierFailureRemains
-        : (reason as NodeReason),
+      outcome.phase === 'Succeeded' && remainingFailure(facts).length > 0 ? NodeReason.EarlierFailureRemains : reason,
     message: finalMessage(facts, outcome),
     result: resultOf(facts, outcome),
     nodes: unfinishedNodes(facts),
@@ -180,7 +174,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     formerSettings: formerSettingsAfter(facts, outcome),
     owedHooks: bounded(owedHooks(facts)),
     jobWaits: jobWaitsAfter(facts, workOf(facts).queue[0]?.candidates ?? []),
-    state: endOf(facts, facts.lock, outcome),
+    state: endOf(facts, outcome),
     rotation: 'Freeze',
     capacity: facts.observed.machinesKnown ? capacityOf(members) : status.capacity,
     lastOperation: giveBack ? status.lastOperation : ended,
@@ -205,15 +199,16 @@ function ledgerAfter({ observed, lock }: RunFacts, { phase }: Outcome): Ledger {
   return { replacements: ofOtherGroups(replacements), surges: ofOtherGroups(surges) }
 }
 
-function endOf(facts: RunFacts, lock: OperationLock, outcome: Outcome): ReturnType<typeof endState> {
+function endOf(facts: RunFacts, outcome: Outcome): ClusterState {
+  const { type, entered, from } = facts.lock
   const { cluster, members } = facts.observed
   const problem = clusterProblem(facts.observed) ?? halfUpgraded(cluster, members, failedNodesAfter(facts))
   return endState({
-    type: lock.type,
+    type,
     outcome: outcome.phase,
-    entered: lock.entered,
+    entered,
     present: stateOf(cluster),
-    from: lock.from,
+    from,
     healthy: outcome.reason !== NodeReason.Restored && problem === undefined,
     giveBack: endsBeforeWork(outcome.reason),
   })

@@ -8,8 +8,7 @@ import { sameStatus } from '../../status-equality.ts'
 import type { Settings } from '../provider-facts.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import type { Step } from '../state/step.ts'
-import { note } from '../state/step.ts'
+import { note, type Step } from '../state/step.ts'
 
 export function withSettingsWarning(facts: RunFacts, step: Step): Step {
   if (facts.observed.operation.spec.supersededBy !== undefined) return step

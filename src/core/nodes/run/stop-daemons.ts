@@ -3,12 +3,10 @@
  * signal, so a log shipper would lose what it has not sent yet. Their successors are not waited for.
  */
 
-import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import { isFinished } from '../../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf } from '../../../api/resource.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
-import { MAX_STOPPED_DAEMONS } from '../../../api/v1alpha1/batch-status.ts'
+import { type BatchNode, MAX_STOPPED_DAEMONS } from '../../../api/v1alpha1/batch-status.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { hasDrainLabel } from '../../drain/filters.ts'
@@ -17,8 +15,7 @@ import { evictions } from '../availability/index.ts'
 import { isLive, podsOn } from '../availability/workloads.ts'
 import type { ClusterNode } from '../model.ts'
 import { isGoingDown } from '../state/node-progress.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { isServing, MAX_DAEMON_STOP_MS, momentOf } from '../state/run-facts.ts'
+import { isServing, MAX_DAEMON_STOP_MS, momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { NextStep } from '../state/step-view.ts'
 
 /** The pod annotations that opt a pod in with `true`, and out with `false`. The second is the cluster autoscaler's. */

@@ -111,22 +111,15 @@ function remaining(batch: Batch, kept: readonly StepView[]): Batch {
 function withProgress(facts: RunFacts, left: readonly StepView[]): OperationLock {
   const { lock, profile } = facts
   const done = left.filter((view) => view.done && !view.entry.surplus)
+  const changed = done.flatMap(({ member }) => member?.node?.name ?? [])
   const gone = left.filter((view) => view.gone)
   const withoutNode = profile.recordsRestarts ? done.filter(({ member }) => member?.node === undefined) : []
   const append = (names: string[] | undefined, more: readonly StepView[]) =>
     more.length === 0 ? names : [...(names ?? []), ...more.map(({ entry }) => entry.name)].slice(0, MAX_BATCH)
   return omitUndefined({
-    ...withChanged(
-      lock,
-      done.flatMap(({ member }) => member?.node?.name ?? []),
-    ),
+    ...withChanged(lock, changed),
     done: (lock.done ?? 0) + done.length,
-    ...(facts.batch?.window &&
-      done.length > 0 &&
-      withFinishedTurns(
-        facts,
-        done.map(({ entry }) => entry),
-      )),
+    ...(facts.batch?.window && done.length > 0 && withFinishedTurns(facts, done)),
     gone: append(lock.gone, gone),
     restarted: append(lock.restarted, withoutNode),
   })
@@ -191,7 +184,7 @@ function withoutBatch(
     batches: (lock.batches ?? 0) + 1,
     lastBatchAt: formatTimestamp(now),
     withdrawn: bounded([...new Set([...(lock.withdrawn ?? []), ...withdrawn])], MAX_BATCH),
-    skipped: skipped.length === 0 ? undefined : skipped.slice(0, MAX_BATCH),
+    skipped: bounded(skipped, MAX_BATCH),
     outcome: skipped.length > MAX_BATCH ? { phase: 'Failed', reason: NodeReason.TooManySkipped, message } : undefined,
   })
 }

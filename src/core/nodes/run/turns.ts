@@ -2,19 +2,20 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { type BatchNode, MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
+import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { placesIn, workOf } from '../batches/pick-batch.ts'
 import { budgetOf } from '../limits/budget.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { isStaying } from '../state/node-progress.ts'
 import { momentOf, type RunFacts, turnStart } from '../state/run-facts.ts'
+import type { StepView } from '../state/step-view.ts'
 
 /** Three times the default duration of a node's Lease. */
 const RECENT_MS = 120_000
 
 /** Returns `turns` with further turns that began at these times and end now. */
-export function turnsWith({ lock, now }: RunFacts, starts: readonly number[]): OperationLock['turns'] {
+export function turnsWith({ lock, now }: RunFacts, starts: readonly number[]): NonNullable<OperationLock['turns']> {
   const { count = 0, seconds = 0 } = lock.turns ?? {}
   const addedMs = starts.reduce((sum, start) => sum + Math.max(0, now - start), 0)
   return { count: count + starts.length, seconds: seconds + Math.round(addedMs / 1000) }
@@ -23,23 +24,20 @@ export function turnsWith({ lock, now }: RunFacts, starts: readonly number[]): O
 /** Returns the records after these nodes have left their window. The last `maxUnavailable` nodes are kept, and all recent ones. */
 export function withFinishedTurns(
   facts: RunFacts,
-  entries: readonly BatchNode[],
+  done: readonly StepView[],
 ): Pick<OperationLock, 'finished' | 'turns'> {
   const finishedAt = formatTimestamp(facts.now)
-  const added = entries.map(({ name, stopRequestedAt, terminateRequestedAt }) => ({
+  const added = done.map(({ entry: { name, stopRequestedAt, terminateRequestedAt } }) => ({
     name,
     startedAt: formatTimestamp(turnStart(facts, name)),
     drainedAt: stopRequestedAt ?? terminateRequestedAt ?? finishedAt,
     finishedAt,
   }))
-  const all = [...(facts.lock.finished ?? []).filter(({ name }) => !entries.some((one) => one.name === name)), ...added]
+  const all = [...(facts.lock.finished ?? []).filter(({ name }) => !added.some((one) => one.name === name)), ...added]
   const firstKept = all.length - budgetOf(facts, facts.batch?.group ?? '')
   const finished = all.filter((one, at) => at >= firstKept || facts.now < momentOf(one.finishedAt, 0) + RECENT_MS)
-  const turns = turnsWith(
-    facts,
-    added.map(({ startedAt }) => momentOf(startedAt, facts.now)),
-  )
-  return { finished: finished.slice(-MAX_BATCH), ...(turns && { turns }) }
+  const starts = added.map(({ startedAt }) => momentOf(startedAt, facts.now))
+  return { finished: finished.slice(-MAX_BATCH), turns: turnsWith(facts, starts) }
 }
 
 /**
@@ -49,7 +47,7 @@ export function withFinishedTurns(
 export function estimateOf(facts: RunFacts): { readonly since: number; readonly leftMs: number } | undefined {
   const { lock, batch, entries, spec } = facts
   if (!lock.done || !lock.turns?.count) return undefined
-  const turnMs = (lock.turns.seconds * 1000) / lock.turns.count + (parseDuration(spec.pace.bakeTime ?? '') ?? 0)
+  const turnMs = (lock.turns.seconds * 1000) / lock.turns.count + (parseDuration(spec.pace.bakeTime) ?? 0)
   const rounds = (isCancelled(facts.observed) ? [] : workOf(facts).queue).map((stage) => {
     const waiting = stage.candidates.filter(({ name }) => !entries.has(name)).length / placesIn(facts, stage)
     return batch?.window ? waiting : Math.ceil(waiting)

@@ -6,9 +6,9 @@
 import { MAX_BATCH, type ManagedClusterStatus, type Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
-import { profileOf } from '../state/profile.ts'
 import { completedRestart, requestedRestart } from '../state/restart.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
+import { bounded } from '../state/stored-lists.ts'
 
 /** Returns the nodes on which an earlier operation failed, and that are still down, out of date or waiting for their restart. */
 export function unrepairedNodes(facts: RunFacts): ClusterNode[] {
@@ -25,8 +25,7 @@ export function unrepairedNodes(facts: RunFacts): ClusterNode[] {
 /** Returns the failed nodes to record in the cluster's status when this operation releases it. */
 export function failedNodesAfter(facts: RunFacts): string[] | undefined {
   const failed = facts.batch?.nodes.filter((entry) => entry.failed !== undefined) ?? []
-  const names = [...new Set([...failed, ...unrepairedNodes(facts)].map(({ name }) => name))]
-  return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
+  return bounded([...new Set([...failed, ...unrepairedNodes(facts)].map(({ name }) => name))], MAX_BATCH)
 }
 
 /** Returns those of `failedNodesAfter` that were taken down in place, so that their change has failed and not their drain. */
@@ -40,12 +39,10 @@ export function failedChangesAfter(facts: RunFacts): string[] | undefined {
 }
 
 /** Returns `status.upgrade` for the time after this operation. */
-export function upgradeAfter(
-  { observed, batch, byName }: RunFacts,
-  { phase }: Outcome,
-): ManagedClusterStatus['upgrade'] {
+export function upgradeAfter(facts: RunFacts, { phase }: Outcome): ManagedClusterStatus['upgrade'] {
+  const { observed, profile, batch, byName } = facts
   const record = observed.cluster.status?.upgrade
-  if (profileOf(observed).changesVersion && phase === 'Succeeded') return undefined
+  if (profile.changesVersion && phase === 'Succeeded') return undefined
   const isPast = batch?.nodes.some(({ name, upgrade }) => upgrade === 'Node' && byName.get(name)?.type === 'control')
   return record && isPast ? { ...record, clusterStepDone: true } : record
 }

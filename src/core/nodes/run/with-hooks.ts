@@ -29,7 +29,7 @@ import { fail, fitStatus } from '../state/outcome.ts'
 import { howToAccept } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { instead, note, report, type Step } from '../state/step.ts'
+import { instead, report, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { withFailure } from './auto-freeze.ts'
@@ -217,12 +217,8 @@ function runAll(facts: RunFacts, nodes: readonly NodeTasks[]): Step {
     return next === undefined ? [] : { ...one, ...next }
   })
   const waiting = open.filter((one) => 'action' in one)
-  if (waiting[0] === undefined)
-    return settle(
-      facts,
-      nodes,
-      open.filter((one) => 'failure' in one),
-    )
+  const failures = open.filter((one) => 'failure' in one)
+  if (waiting[0] === undefined) return settle(facts, nodes, failures)
   const job = isCancelled(facts.observed) ? unfinishedJobs(facts).find(({ state }) => state === 'Running') : undefined
   return running(
     job ? describeWait(job) : `${waiting[0].node}: ${waiting[0].waits}`,
@@ -261,11 +257,7 @@ function settle(
   const isRepeated = facts.lock.afterNode === undefined
   const message = fitStatus(isRepeated ? `${causes}; it has failed before: repair it, or ${howToAccept(owed)}` : causes)
   const problem = { reason: NodeReason.HookFailed, message }
-  return {
-    ...problem,
-    actions: store(stopped({ ...facts, lock }, problem)),
-    notes: [note(problem.reason, message, 'Warning')],
-  }
+  return { ...report(problem.reason, message, 'Warning'), actions: store(stopped({ ...facts, lock }, problem)) }
 }
 
 /**
