@@ -58,8 +58,10 @@ interface Findings {
   readonly withoutRoom: Map<string, number>
 }
 
+const cachedFindings = memoize((_observation: object): Findings => ({ withoutRoom: new Map() }))
+
 /** Returns the findings that are cached for this observation of the cluster. A dry run asks for them again for each of its batches. */
-const findingsOf = memoize((_observation: SchedulingFacts): Findings => ({ withoutRoom: new Map() }))
+const findingsOf = ({ observed }: RunFacts): Findings => cachedFindings(observed.scheduling ?? observed)
 
 const NO_FINDINGS: readonly Finding[] = []
 
@@ -67,7 +69,7 @@ const NO_FINDINGS: readonly Finding[] = []
 function drainFindings(facts: RunFacts): readonly Finding[] {
   const { scheduling } = facts.observed
   if (scheduling === undefined || isForced(facts)) return NO_FINDINGS
-  const findings = findingsOf(scheduling)
+  const findings = findingsOf(facts)
   findings.drains ??= [...heldFindings(facts), ...refusedEvictions(facts, scheduling)]
   return findings.drains
 }
@@ -146,9 +148,8 @@ export function heldFindings(facts: RunFacts): Finding[] {
   )
 }
 
-function mendingNodes(facts: RunFacts): ReadonlySet<string> | undefined {
-  const findings = facts.observed.scheduling && findingsOf(facts.observed.scheduling)
-  if (findings === undefined) return undefined
+function mendingNodes(facts: RunFacts): ReadonlySet<string> {
+  const findings = findingsOf(facts)
   findings.mending ??= new Set(
     allWorkloads(facts).flatMap((workload) => {
       const unready = hasMembers(workload) ? workloadHealth(facts, workload).unreadyOnNodes : []
@@ -158,9 +159,8 @@ function mendingNodes(facts: RunFacts): ReadonlySet<string> | undefined {
   return findings.mending
 }
 
-function refusedNodes(facts: RunFacts): ReadonlySet<string> | undefined {
-  const findings = facts.observed.scheduling && findingsOf(facts.observed.scheduling)
-  if (findings === undefined) return undefined
+function refusedNodes(facts: RunFacts): ReadonlySet<string> {
+  const findings = findingsOf(facts)
   findings.refused ??= new Set(
     allWorkloads(facts).flatMap((workload) => (lastingRefusal(facts, workload) ? workload.pods.map(nodeNameOf) : [])),
   )
@@ -212,8 +212,7 @@ const turnsByFindings = memoize(
  * value.
  */
 export function failoverCost(facts: RunFacts, { name, node }: ClusterNode): number {
-  const findings = facts.observed.scheduling && findingsOf(facts.observed.scheduling)
-  if (findings === undefined) return 0
+  const findings = findingsOf(facts)
   findings.primaries ??= Map.groupBy(
     allWorkloads(facts)
       .filter(hasMembers)
@@ -236,18 +235,18 @@ export const unansweredFailures = memoize((facts: RunFacts): ReadonlySet<string>
 
 /** Returns a function that gives the rank of a node: its `Turn`, then the user's order, then its `failoverCost`. Lower ranks go first. */
 export const blockageOf = memoize((facts: RunFacts): ((member: ClusterNode) => number) => {
-  const { scheduling, cluster } = facts.observed
+  const { cluster } = facts.observed
   const turns = turnsByFindings(drainFindings(facts))
   const mending = mendingNodes(facts)
   const refused = refusedNodes(facts)
   const failed = new Set(cluster.status?.failedNodes?.filter((name) => !cluster.status?.failedChanges?.includes(name)))
   const unanswered = unansweredFailures(facts)
-  const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
+  const { withoutRoom } = findingsOf(facts)
   const byRoom = (name: string): number => {
     if (nodesWithRoomMade(facts.observed).has(name)) return Turn.WithRoomMade
     return keepsEmptiedNodes(facts.profile) && !podsOn(facts, name).some(needsNewPlace) ? Turn.WithoutPods : Turn.Free
   }
-  const byPods = (name: string): number => turns.get(name) ?? (mending?.has(name) ? Turn.Mending : byRoom(name))
+  const byPods = (name: string): number => turns.get(name) ?? (mending.has(name) ? Turn.Mending : byRoom(name))
   const byFailure = ({ name, node }: ClusterNode, turn: number): number => {
     if (failed.has(name)) return turnAfterFailure(turn)
     const isEarly = unanswered.has(name) || (unanswered.size > 0 && node?.mark !== undefined)
@@ -256,13 +255,13 @@ export const blockageOf = memoize((facts: RunFacts): ((member: ClusterNode) => n
   const byState = (member: ClusterNode): number => {
     const { name } = member
     if (isRetried(member) || (cluster.status?.damage && isDamaged(facts, member))) return Turn.Damaged
-    const turn = refused?.has(name) ? Turn.Undrainable : byPods(name)
+    const turn = refused.has(name) ? Turn.Undrainable : byPods(name)
     return member.machine?.command?.isSetAside ? turnAfterFailure(turn) : byFailure(member, turn)
   }
   return (member) => {
     const turn = isResumed(member)
       ? Turn.Resumed
-      : Math.max(byState(member), withoutRoom?.get(member.name) ?? Turn.Resumed)
+      : Math.max(byState(member), withoutRoom.get(member.name) ?? Turn.Resumed)
     return turn + byLabel(facts, member, failoverCost(facts, member))
   }
 })
@@ -279,9 +278,8 @@ export function isUnblocked(facts: RunFacts, member: ClusterNode): boolean {
  * cached, and `blockageOf` ranks the node later from then on.
  */
 export function discoverNoRoom(facts: RunFacts, member: ClusterNode): boolean {
-  const { scheduling } = facts.observed
-  const known = scheduling && findingsOf(scheduling).withoutRoom
-  if (known === undefined || known.has(member.name) || known.size >= MAX_WITHOUT_ROOM) return false
+  const known = findingsOf(facts).withoutRoom
+  if (facts.observed.scheduling === undefined || known.has(member.name) || known.size >= MAX_WITHOUT_ROOM) return false
   if ((roomProblem(facts, [member]) ?? foreseenDaemonsProblem(facts, [member])) !== undefined)
     known.set(member.name, Turn.WithoutRoom)
   else if (crowdedOut(facts, [member]).length + labelsAtRisk(facts, member).length > 0)
