@@ -23,9 +23,16 @@ import { isDamaged } from '../availability/records/damage.ts'
 import { leavingNodes } from '../availability/workloads.ts'
 import { isRolledBack } from '../limits/repair.ts'
 import type { ClusterNode, HealthFacts } from '../model.ts'
-import { activeChecks, describeResult, isFailing, isNodeCheck, resultOfCheck, serviceChecks } from '../state/checks.ts'
-import type { Problem, TimedProblem } from '../state/problem.ts'
-import { named } from '../state/problem.ts'
+import {
+  activeChecks,
+  clusterRecoveryChecks,
+  describeResult,
+  isFailing,
+  isNodeCheck,
+  resultOfCheck,
+  serviceChecks,
+} from '../state/checks.ts'
+import { named, type Problem, type TimedProblem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { replacementProblem } from './replacements.ts'
 
@@ -93,11 +100,9 @@ function recoveryProblemOf(facts: RunFacts, check: NodeHealthCheck, result: Heal
  */
 function recoveryProblems(facts: RunFacts): TimedProblem[] {
   if (facts.batch !== undefined) return []
-  const ofCluster = activeChecks(facts).filter((check) => check.role === 'Recovery' && !isNodeCheck(check))
+  const ofCluster = openChecks(facts, clusterRecoveryChecks(facts))
   const ofNodes = returnedNodes(facts).flatMap((node) => openNodeChecks(facts, node))
-  return [...ofNodes, ...openChecks(facts, ofCluster)].map(({ check, result }) =>
-    recoveryProblemOf(facts, check, result),
-  )
+  return [...ofNodes, ...ofCluster].map(({ check, result }) => recoveryProblemOf(facts, check, result))
 }
 
 /** Returns the problems that hold back the running batch, the next batch or the successful end of the operation. */

@@ -18,7 +18,7 @@ import { openNodeChecks, returnedNodes } from '../availability/proof/watched-nod
 import { creationRefusal } from '../availability/refusals/refusals.ts'
 import { disturbedWorkloads, type WorkloadHealth } from '../availability/workload-health.ts'
 import type { ClusterNode } from '../model.ts'
-import { activeChecks, isNodeCheck, resultOfCheck, serviceChecks } from '../state/checks.ts'
+import { clusterRecoveryChecks, resultOfCheck, serviceChecks } from '../state/checks.ts'
 import { makesRoom } from '../state/make-room.ts'
 import { isHeld, isStaying } from '../state/node-progress.ts'
 import { isThroughCloudStack } from '../state/operation.ts'
@@ -35,8 +35,7 @@ const NEEDS_BATCHES: Readonly<Record<string, (facts: RunFacts, members: readonly
   cloudStack: ({ spec, observed }) => spec.provider.type === 'cloudstack' || isThroughCloudStack(observed.operation),
   bakeTime: ({ spec }) => spec.pace.bakeTime !== undefined,
   roomMadeFirst: makesRoom,
-  recoveryOfTheCluster: (facts) =>
-    activeChecks(facts).some((check) => check.role === 'Recovery' && !isNodeCheck(check)),
+  recoveryOfTheCluster: (facts) => clusterRecoveryChecks(facts).length > 0,
   // A scaling group does not say which new machine replaces which old one.
   replacementsWithoutName: (facts, members) =>
     facts.profile.launchesMachines && (facts.observed.capabilities.scalingGroups === true || !surges(facts, members)),

@@ -11,9 +11,9 @@ import type { RunFacts } from './run-facts.ts'
  * The types of the checks of `kobe node maintain` that run a command, for the cluster or for each node. The CRDs do not
  * allow these types, so no Kubernetes object can make Kobe run a program.
  */
-export const COMMAND_CHECK_TYPES = ['command', 'nodeCommand'] as const
+type CommandCheckType = 'command' | 'nodeCommand'
 
-export type CheckType = NodeHealthCheck['type'] | (typeof COMMAND_CHECK_TYPES)[number]
+export type CheckType = NodeHealthCheck['type'] | CommandCheckType
 
 const typeOfCheck = ({ type }: NodeHealthCheck): CheckType => type
 
@@ -42,6 +42,10 @@ export const areChecksSuspended = memoize(
 
 export const serviceChecks = (facts: RunFacts): NodeHealthCheck[] =>
   areChecksSuspended(facts) ? [] : activeChecks(facts).filter(({ role }) => role === 'Service')
+
+/** Returns the checks with the role `Recovery` that judge the whole cluster, and not single nodes. */
+export const clusterRecoveryChecks = (facts: RunFacts): NodeHealthCheck[] =>
+  activeChecks(facts).filter((check) => check.role === 'Recovery' && !isNodeCheck(check))
 
 export const nodeChecks = (facts: RunFacts): NodeHealthCheck[] => activeChecks(facts).filter(isNodeCheck)
 
