@@ -1,7 +1,6 @@
 /** Plans how a NodeOperation takes the lock on its ManagedCluster (`status.operation`), or why it has to wait or is refused. */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import { type OperationOutcome, OperationPhase, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -13,6 +12,7 @@ import { obstacleRefusal } from '../replace/obstacles.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
 import { entryOf, OPERATION_STATES } from '../state/cluster-state.ts'
 import { lockOf, setCluster, stateOf } from '../state/held-cluster.ts'
+import { hasFinalizer } from '../state/operation.ts'
 import { RESTART_SETTINGS } from '../state/out-of-date.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { overrideNotes, overrideRefusal } from '../state/overrides.ts'
@@ -24,7 +24,7 @@ import { describeNodeTimeout } from '../state/timeouts.ts'
 import { isBehind, parseVersion } from '../state/version.ts'
 import { storedRequest } from '../targets/rotate-request.ts'
 import { scaleRefusal, scaleTarget } from '../targets/scale-target.ts'
-import { refuseStored } from '../targets/store-settings.ts'
+import { settingsProblems } from '../targets/store-settings.ts'
 import { skippedMinorNotes } from '../upgrade/skipped-minors.ts'
 import { upgradeRecord } from '../upgrade/upgrade-record.ts'
 import { upgradeRefusal } from '../upgrade/upgrade-refusal.ts'
@@ -38,7 +38,9 @@ export function settingsRefusal(observed: NodesObserved): Problem | undefined {
   const { type, settingsStored } = observed.operation.spec
   const { problems: known = new Map() } = observed
   if (type !== 'Rollout' || !settingsStored || known === 'unknown') return undefined
-  const problems = refuseStored(observed, known, !profileOf(observed).launchesMachines)
+  const { nodeGroups } = observed.cluster.spec
+  const rollout = !profileOf(observed).launchesMachines
+  const problems = settingsProblems(observed, { rollout, nodeGroups, problems: known })
   if (problems.length === 0) return undefined
   return { reason: NodeReason.SettingsRefused, message: fitStatus(problems.map(({ message }) => message).join('; ')) }
 }
@@ -65,7 +67,7 @@ export function planClaim(observed: NodesObserved, now: number): Step {
   if (refused !== undefined) return refuse(observed, refused)
   const held = waitOrRefuse(observed, now)
   if (held !== undefined) return held
-  if (!hasFinalizer(observed)) {
+  if (!hasFinalizer(operation)) {
     const message = 'claiming the cluster'
     return { actions: [{ kind: 'AddFinalizer' }], phase: OperationPhase.Pending, reason: NodeReason.Entered, message }
   }
@@ -84,13 +86,10 @@ function passingState(observed: NodesObserved): string | undefined {
   // With an outdated CRD, the API server stores the new state of a claim but prunes its lock. `planManagedCluster`
   // resets that state only while no operation has started, so an operation that has started must not wait for the
   // reset.
-  const hasTried = hasFinalizer(observed) && operation.status?.startedAt === undefined
+  const hasTried = hasFinalizer(operation) && operation.status?.startedAt === undefined
   const isOrphaned = lockOf(cluster) === undefined && OPERATION_STATES.has(state) && state !== 'Destroying'
   return hasTried && isOrphaned ? `the cluster is ${state}, but no operation holds it` : undefined
 }
-
-const hasFinalizer = ({ operation }: NodesObserved): boolean =>
-  (operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)
 
 /**
  * Returns a step that waits until the provider has answered, or refuses the operation if the provider reports an

@@ -9,8 +9,6 @@
  * 6. Otherwise, pick the next batch.
  */
 
-import { ConditionType } from '../../../api/v1alpha1/conditions.ts'
-import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
 import { type OperationOutcome, OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
@@ -44,13 +42,12 @@ import { planScale } from '../scale/plan-scale.ts'
 import type { NodeAction } from '../state/action.ts'
 import { cancellation, isCancelled, withCancellation } from '../state/cancellation.ts'
 import { lockOf, setLock } from '../state/held-cluster.ts'
-import { hasEnded } from '../state/operation.ts'
+import { hasEnded, hasFinalizer, reasonOf } from '../state/operation.ts'
 import { end, fail } from '../state/outcome.ts'
 import { nodeDeadline, type RunFacts, runFacts } from '../state/run-facts.ts'
 import { note, report, type Step } from '../state/step.ts'
 import { describeNodeTimeout } from '../state/timeouts.ts'
-import type { Way } from '../state/way.ts'
-import { wayOf } from '../state/way.ts'
+import { type Way, wayOf } from '../state/way.ts'
 import { planUpgrade } from '../upgrade/plan-upgrade.ts'
 import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from './claim-cluster.ts'
 
@@ -78,11 +75,12 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
  * cancellation, would otherwise look as if the operation had resumed.
  */
 function stayFrozen(facts: RunFacts, step: Step): Step {
-  const { phase, conditions } = facts.observed.operation.status ?? {}
+  const { operation } = facts.observed
+  const phase = operation.status?.phase
   if (phase !== OperationPhase.Frozen || step.phase !== undefined) return step
   const goesOn = !isCancelled(facts.observed) && facts.lock.outcome === undefined && facts.lock.freeze === undefined
   if (goesOn && freezesOf(facts).length === 0) return step
-  const reason = conditions?.find(({ type }) => type === ConditionType.Ready)?.reason as NodeReason | undefined
+  const reason = reasonOf(operation) as NodeReason | undefined
   return { ...step, phase, reason: reason ?? NodeReason.Frozen }
 }
 
@@ -98,8 +96,7 @@ function afterTheEnd({ operation }: NodesObserved, facts: RunFacts | undefined):
     const actions = back.length > 0 ? back : [lastAction(facts, outcome)]
     return { actions, notes: [note(NodeReason.Released, 'releasing the cluster')], status }
   }
-  const held = (operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)
-  return { actions: held ? [{ kind: 'RemoveFinalizer' }] : [], notes: [], status }
+  return { actions: hasFinalizer(operation) ? [{ kind: 'RemoveFinalizer' }] : [], notes: [], status }
 }
 
 const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
@@ -170,9 +167,5 @@ function pinSettings(facts: RunFacts): Step {
   const refused = settingsRefusal(observed) ?? obstacleRefusal(runFacts(observed, lock, now))
   if (refused !== undefined && refused.reason !== NodeReason.NoData) return fail(facts, refused)
   const message = 'the settings of the groups are fixed for this run'
-  return {
-    actions: [setLock(observed.cluster, lock)],
-    reason: NodeReason.StoringSettings,
-    message,
-  }
+  return { actions: [setLock(observed.cluster, lock)], reason: NodeReason.StoringSettings, message }
 }

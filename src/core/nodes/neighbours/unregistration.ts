@@ -12,7 +12,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { ManagedClusterObserved, NodeFacts } from '../model.ts'
 import { type NodeWrite, releaseNode } from '../state/action.ts'
-import { lockOf, stateOf } from '../state/held-cluster.ts'
+import { lockOf, runningOperation, stateOf } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { hasEnded } from '../state/operation.ts'
 import { momentOf, nodeTimeoutMs, PROVIDER_PATIENCE_MS } from '../state/run-facts.ts'
@@ -71,9 +71,9 @@ export const isDestroyed = ({ cluster }: ManagedClusterObserved): boolean =>
 
 /** Returns what keeps the cleanup of a deleted ManagedCluster from starting, or undefined if it can start. */
 export function cleanUpObstacle(observed: ManagedClusterObserved): Obstacle | undefined {
-  const { cluster, operations, nodesKnown, nodesError } = observed
+  const { nodesKnown, nodesError } = observed
   if (!nodesKnown && nodesError !== undefined) return stuck(observed, `the nodes could not be read: ${nodesError}`)
-  const running = lockOf(cluster)?.name ?? operations.find((operation) => !hasEnded(operation))?.metadata.name
+  const running = runningOperation(observed)
   if (running !== undefined) return { message: `operation ${running} is cancelled, and gives its nodes back first` }
   return nodesKnown ? undefined : { message: 'the nodes have not been read yet' }
 }

@@ -27,7 +27,6 @@ import { previewScale } from '../scale/preview-scale.ts'
 import type {
   ForeseenGap,
   PlannedBatch,
-  PlannedFinding,
   PlannedGroup,
   PlannedNode,
   RolloutPlan,
@@ -43,7 +42,7 @@ import { differs, isForced, isStopped, type RunFacts, reasonsToUpdate, runFacts 
 import { isSuspect } from '../state/suspect.ts'
 import { drainTimeoutOf } from '../state/timeouts.ts'
 import type { OperationOptions } from '../targets/rotate-request.ts'
-import { groupsToStore, refuseStored, settingsChanges, settingsProblems } from '../targets/store-settings.ts'
+import { groupsToStore, settingsChanges, settingsProblems } from '../targets/store-settings.ts'
 import { dryRun } from './dry-run.ts'
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
 import type { DrainedTogether } from './foreseen-gaps.ts'
@@ -72,7 +71,7 @@ export interface RolloutObserved
 
 export function* planRollout(observed: RolloutObserved, request: RolloutRequest, now: number): Steps<RolloutPlan> {
   const { facts, unknown } = factsOf(observed, request, now)
-  const work = canTell(observed) ? workOf(facts) : { queue: [], leftOut: [] }
+  const work = observed.machinesKnown && observed.nodesKnown ? workOf(facts) : { queue: [], leftOut: [] }
   const pace = paceOf({
     ...observed,
     // Only earlier operations with the same strategy count, because a replacement and a restart take different amounts of time.
@@ -83,7 +82,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
   const { batches, placements, notes, gaps } = yield* request.type === 'Scale'
     ? scaleBatches(facts, pace)
     : rolloutBatches(facts, work, pace)
-  const refused = [...unknown, ...refusals(observed, facts, request)]
+  const refused = [...unknown, ...refusals(observed, facts)]
   const plan = omitUndefined<RolloutPlan>({
     cluster: observed.cluster.metadata.name,
     state: stateOf(observed.cluster),
@@ -144,27 +143,17 @@ export function factsOf(
   return { facts: runFacts({ ...asked, members }, lock, now), unknown }
 }
 
-const canTell = ({ machinesKnown, nodesKnown }: RolloutObserved): boolean => machinesKnown && nodesKnown
-
-function refusals(observed: RolloutObserved, facts: RunFacts, request: RolloutRequest): readonly Problem[] {
+function refusals(observed: RolloutObserved, facts: RunFacts): readonly Problem[] {
+  const { profile, spec } = facts
   const blind = [missingData(observed) ?? []].flat()
   const entering = refusal(facts.observed)
   if (entering !== undefined) return [entering, ...blind]
   if (observed.upgradeError !== undefined) return [{ reason: NodeReason.NoData, message: observed.upgradeError }]
-  const ofSettings = facts.profile.rollsGroups ? settingsRefusals(observed, facts, request) : []
+  const asked = { rollout: !profile.launchesMachines, nodeGroups: spec.nodeGroups, problems: observed.problems }
+  const ofSettings = profile.rollsGroups ? settingsProblems(observed, asked) : []
   // Obstacles are reported only if the settings are valid, because the provider would report invalid settings a second
   // time as an obstacle.
   return [...(ofSettings.length > 0 ? ofSettings : [obstacleRefusal(facts) ?? []].flat()), ...blind]
-}
-
-function settingsRefusals(
-  observed: RolloutObserved,
-  { observed: asked, spec, profile }: RunFacts,
-  request: RolloutRequest,
-): Problem[] {
-  const { problems } = observed
-  if (request.settings === undefined) return refuseStored(asked, problems, !profile.launchesMachines)
-  return settingsProblems(observed, { rollout: !profile.launchesMachines, nodeGroups: spec.nodeGroups, problems })
 }
 
 interface PlannedBatches {
@@ -283,7 +272,7 @@ export function withFindings(
   notes: readonly Note[] = [],
 ): RolloutPlan {
   const byNode = Map.groupBy(findings, ({ node }) => node)
-  const of = (name: string): PlannedFinding[] => (byNode.get(name) ?? []).map(({ node: _known, ...finding }) => finding)
+  const of = (name: string) => (byNode.get(name) ?? []).map(({ node: _known, ...finding }) => finding)
   return {
     ...plan,
     batches: plan.batches.map((batch) => ({

@@ -5,14 +5,13 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
 import { backoffMs } from '../../../base/backoff.ts'
 import { fnv1a64 } from '../../../base/fnv.ts'
 import type { Hold } from '../schedule/windows.ts'
-import { hasEnded, isAutomatic } from '../state/operation.ts'
+import { hasEnded, isAutomatic, reasonOf } from '../state/operation.ts'
 import { settingsDrift } from '../state/out-of-date.ts'
 import { missingData } from '../state/problem.ts'
 import { momentOf } from '../state/run-facts.ts'
@@ -61,8 +60,7 @@ function endOf(
 ): Attempts['attempt'] {
   if (!hasEnded(operation)) return undefined
   const ended = { number, ...pauseAfter(operation, failures, now) }
-  const reason = findCondition(operation.status?.conditions, ConditionType.Ready)?.reason
-  if (reason !== NodeReason.SettingsNotTaken) return ended
+  if (reasonOf(operation) !== NodeReason.SettingsNotTaken) return ended
   return missingData(observed) === undefined ? { ...ended, reading: readingOf(observed) } : undefined
 }
 

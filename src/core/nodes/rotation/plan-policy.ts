@@ -23,8 +23,8 @@ import { healthProblem } from '../schedule/health-problem.ts'
 import { fleetOf, restartHold, waveHold } from '../schedule/waves.ts'
 import { type Hold, windowHold } from '../schedule/windows.ts'
 import { freezeReason } from '../state/freeze.ts'
-import { lockOf, stateOf } from '../state/held-cluster.ts'
-import { hasEnded, isAutomatic } from '../state/operation.ts'
+import { runningOperation, stateOf } from '../state/held-cluster.ts'
+import { isAutomatic } from '../state/operation.ts'
 import { describeUnreported } from '../state/out-of-date.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { describeHold, note } from '../state/step.ts'
@@ -46,6 +46,8 @@ interface PolicyFacts {
   readonly observed: RotationObserved
   readonly attempts: Attempts
   readonly drifts: readonly Drift[]
+  /** The drifts whose operation the policy lets start by itself. */
+  readonly due: readonly Drift[]
   readonly window: Hold | undefined
   readonly now: number
 }
@@ -85,7 +87,8 @@ export function planPolicy(observed: RotationObserved, now: number): PolicyStep 
   if (!hasPolicy(cluster)) return { actions, notes: [] }
   const window = windowHold(cluster, now)
   const drifts = findDrift(observed, now)
-  const { reason, message, start, until, isStarting = false } = decide({ observed, attempts, drifts, window, now })
+  const due = drifts.filter(({ remedy }) => mayStart(cluster, remedy))
+  const { reason, message, start, until, isStarting = false } = decide({ observed, attempts, drifts, due, window, now })
   const status = omitUndefined<PolicyStatus>({
     ...attempts,
     observedGeneration: cluster.metadata.generation ?? 0,
@@ -98,7 +101,6 @@ export function planPolicy(observed: RotationObserved, now: number): PolicyStep 
       ...restartProgress(observed, drifts, now),
     }),
   })
-  const due = drifts.filter(({ remedy }) => mayStart(cluster, remedy))
   const expectsWork = isUnattended(cluster) && stateOf(cluster) !== 'Stopped'
   const waiting = expectsWork ? trackWaiting(observed, due, status, now) : undefined
   return {
@@ -178,17 +180,19 @@ function invalidPolicy({ observed, window }: PolicyFacts): Problem | undefined {
   return window?.until === undefined ? window : undefined
 }
 
-function occupied({ cluster, freezes, operations }: RotationObserved): Problem | undefined {
-  const frozen = freezeReason(cluster, freezes)
+function occupied(observed: RotationObserved): Problem | undefined {
+  const frozen = freezeReason(observed.cluster, observed.freezes)
   if (frozen !== undefined) return { reason: NodeReason.Frozen, message: describeHold('Frozen', frozen) }
-  const running = lockOf(cluster) ?? operations.find((operation) => !hasEnded(operation))?.metadata
-  return running && { reason: NodeReason.Operating, message: `operation ${running.name} is running` }
+  const running = runningOperation(observed)
+  return running === undefined
+    ? undefined
+    : { reason: NodeReason.Operating, message: `operation ${running} is running` }
 }
 
-function decideOnDrift({ observed, attempts, drifts: all, window, now }: PolicyFacts): Decision {
+function decideOnDrift(facts: PolicyFacts): Decision {
+  const { observed, attempts, due, window, now } = facts
   const { cluster, earlierWaves, triggers } = observed
-  const drifts = all.filter(({ remedy }) => mayStart(cluster, remedy))
-  if (drifts.length === 0) return drifted('policy.mode is Manual, so an operation must be requested')
+  if (due.length === 0) return drifted('policy.mode is Manual, so an operation must be requested')
   // No operation starts until the current target and attempt are stored in the status, because the operation's name,
   // the backoff and the bake time all depend on that record.
   const stored = cluster.status?.policy
@@ -199,16 +203,16 @@ function decideOnDrift({ observed, attempts, drifts: all, window, now }: PolicyF
     waveHold(cluster, earlierWaves, now) ??
     futileHold(observed, attempts) ??
     longer(backoffHold(observed, attempts, now), window)
-  return hold ?? startFirst({ observed, attempts, drifts, window, now })
+  return hold ?? startFirst(facts)
 }
 
 /** Decides to start the operation for the first drift that has no obstacle, if the fleet has a free slot. */
-function startFirst({ observed, attempts, drifts, now }: PolicyFacts): Decision {
+function startFirst({ observed, attempts, due, now }: PolicyFacts): Decision {
   const { cluster, earlierWaves } = observed
-  const obstacles = drifts.map(
+  const obstacles = due.map(
     (drift) => (drift.remedy.restart && restartHold(cluster, earlierWaves, now)) ?? obstacle(observed, drift, now),
   )
-  const start = drifts[obstacles.indexOf(undefined)]?.remedy
+  const start = due[obstacles.indexOf(undefined)]?.remedy
   if (start === undefined) return obstacles[0] ?? drifted('nothing can start')
   return (
     awaitTurn(observed) ?? { ...drifted(`starting operation ${attemptName(attempts, 1)}`), start, isStarting: true }

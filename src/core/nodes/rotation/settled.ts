@@ -5,15 +5,14 @@ import type { FleetState, PolicyStatus } from '../../../api/v1alpha1/rotation-po
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { healthOf, healthProblem } from '../schedule/health-problem.ts'
 import { fleetOf } from '../schedule/waves.ts'
-import { lockOf } from '../state/held-cluster.ts'
-import { hasEnded } from '../state/operation.ts'
+import { lockOf, runningOperation } from '../state/held-cluster.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { momentOf } from '../state/run-facts.ts'
 import type { Drift } from './drift.ts'
 import type { RotationObserved } from './model.ts'
 
 export function fleetState(observed: RotationObserved, isStarting: boolean): FleetState {
-  if (lockOf(observed.cluster) !== undefined || !observed.operations.every(hasEnded)) return 'Rolling'
+  if (runningOperation(observed) !== undefined) return 'Rolling'
   return isStarting ? 'Starting' : healthOf(observed)
 }
 

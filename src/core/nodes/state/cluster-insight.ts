@@ -1,11 +1,10 @@
 /** Defines the read-only queries about a managed cluster, which the HTTP API calls and the controllers implement. */
 
-import type { ManagedCluster, NodeSelector, NodeSettings, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedCluster, NodeSettings, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { REPLACE_FIELDS } from '../../../api/v1alpha1/replace-fields.ts'
-import type { RestartRequest } from '../../../api/v1alpha1/rollout-fields.ts'
-import type { FindingKind } from '../../drain/preview.ts'
+import type { Finding } from '../../drain/preview.ts'
 import type { Judgement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import type { Cordon } from '../model.ts'
@@ -33,7 +32,10 @@ export interface ClusterInsight {
 export type SettingsChanges = Readonly<Record<string, { readonly [K in keyof NodeSettings]?: NodeSettings[K] | null }>>
 
 export interface RolloutRequest
-  extends Pick<NodeOperationSpec, 'strategy' | 'version' | keyof typeof REPLACE_FIELDS>,
+  extends Pick<
+      NodeOperationSpec,
+      'strategy' | 'version' | 'orderBy' | 'selector' | 'restart' | keyof typeof REPLACE_FIELDS
+    >,
     Pick<
       NodeOperationSpec,
       'overrides' | 'allowApiDowntime' | 'allowRemovedApis' | 'allowNewTarget' | 'group' | 'size' | 'nodes'
@@ -47,9 +49,6 @@ export interface RolloutRequest
   readonly maxUnavailable?: number | string
   /** Whether the cluster's only schedulable worker may be taken down. The default is false. */
   readonly allowLastWorker?: boolean
-  readonly orderBy?: string
-  readonly selector?: NodeSelector
-  readonly restart?: RestartRequest
 }
 
 export interface RotateRequest
@@ -113,16 +112,6 @@ export interface NodeRow {
   readonly restartRequired?: string
 }
 
-export interface PlannedFinding {
-  readonly kind: FindingKind
-  /** Whether the finding is expected to make the drain fail. */
-  readonly blocks: boolean
-  /** The `namespace/name` of the pods that the finding concerns. */
-  readonly pods: readonly string[]
-  readonly budgets: readonly string[]
-  readonly message: string
-}
-
 export interface PlannedNode {
   readonly name: string
   /** The reasons why the operation changes this node. */
@@ -130,7 +119,7 @@ export interface PlannedNode {
   /** Whether an earlier operation left this node stopped or unfinished, so that this one takes it first. */
   readonly leftover?: boolean
   /** The problems that the node's drain would run into. */
-  readonly findings: readonly PlannedFinding[]
+  readonly findings: readonly Omit<Finding, 'node'>[]
   /** Where the node's evicted pods would be scheduled. */
   readonly pods?: (Judgement & { readonly pod: string })[]
 }

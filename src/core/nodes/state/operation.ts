@@ -2,7 +2,7 @@
 
 import type { RemedySubject } from '../../../api/remedy.ts'
 import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
-import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
+import { Annotation, Finalizer, Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -17,6 +17,9 @@ export const ENDS: ReadonlySet<OperationPhase> = new Set([
 export const hasEnded = ({ status }: NodeOperation): boolean => status?.phase !== undefined && ENDS.has(status.phase)
 
 export const isAutomatic = ({ metadata }: NodeOperation): boolean => metadata.labels?.[Label.automatic] === 'true'
+
+export const hasFinalizer = ({ metadata }: NodeOperation): boolean =>
+  (metadata.finalizers ?? []).includes(Finalizer.nodeOperation)
 
 /** Returns the reason of the Ready condition. */
 export const reasonOf = ({ status }: NodeOperation): string | undefined =>

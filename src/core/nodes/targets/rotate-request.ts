@@ -56,7 +56,7 @@ export function renderRotation(
   )
 }
 
-export function optionsOf(request: RotateRequest & Pick<OperationOptions, 'overrides'>): OperationOptions {
+export function optionsOf(request: RotateRequest): OperationOptions {
   const { maxUnavailable, maxSurge, drainTimeout, cordonAllOld, allowLastWorker, createdBefore, selector } = request
   return omitUndefined<OperationOptions>({
     type: 'Rollout',

@@ -8,6 +8,7 @@ import { dataAtRisk } from '../limits/local-data.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { ScalingGroupFacts } from '../provider-facts.ts'
 import { stateOf } from '../state/held-cluster.ts'
+import { scalingGroupOf } from '../state/ledger.ts'
 import { newMachineName } from '../state/machine-name.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { hasMachine, isServing, type RunFacts } from '../state/run-facts.ts'
@@ -110,14 +111,11 @@ function groupOf({ operation, cluster }: NodesObserved, requested: readonly Clus
   return outside.length === 0 ? group : `group ${name} does not contain ${named(outside)}; scale one group at a time`
 }
 
-function exceededLimit(
-  { capabilities, scalingGroups }: NodesObserved,
-  { group, from, to }: ScaleTarget,
-): string | undefined {
+function exceededLimit(observed: NodesObserved, { group, from, to }: ScaleTarget): string | undefined {
   if (Math.abs(to - from) > MAX_BATCH)
     return `one operation adds or removes at most ${MAX_BATCH} nodes; go from ${from} to ${to} in steps`
-  if (!capabilities.scalingGroups) return undefined
-  const scalingGroup = scalingGroups?.find(({ name }) => name === group)
+  if (!observed.capabilities.scalingGroups) return undefined
+  const scalingGroup = scalingGroupOf(observed, group)
   if (scalingGroup === undefined) return `the provider has no scaling group for ${group}`
   const { minSize = 0, maxSize = Number.POSITIVE_INFINITY } = scalingGroup
   const changing = whileChanging(scalingGroup, from, to)

@@ -98,13 +98,6 @@ export function settingsChanges(stored: readonly NodeGroup[], asked: readonly No
   return changes.length === 0 ? undefined : changes
 }
 
-/** Returns every reason why the stored settings cannot be rolled out. */
-export const refuseStored = (
-  observed: ClusterFacts & Pick<ManagedClusterObserved, 'cluster'>,
-  problems: ProviderProblems,
-  inPlace = true,
-): Problem[] => settingsProblems(observed, { rollout: inPlace, nodeGroups: observed.cluster.spec.nodeGroups, problems })
-
 /** Returns a problem if settings cannot be stored now, because an operation has locked the cluster or it is being destroyed. */
 export function refuseStoring(cluster: ManagedCluster): Problem | undefined {
   const lock = lockOf(cluster)
@@ -189,9 +182,9 @@ function shrunk({ settings }: NodeGroup, members: readonly ClusterNode[]): Clust
   return members.find(({ machine }) => largerDisk(machine, settings) !== undefined)
 }
 
-function isChanged({ machine }: ClusterNode, wanted: NodeSettings, field: keyof Settings): boolean {
-  if (field === 'rootDiskSizeGB') return machine?.settings.rootDiskSizeGB !== wanted.rootDiskSizeGB
-  return outOfDate(machine, { [field]: wanted[field] }).length > 0
+function isChanged(member: ClusterNode, wanted: NodeSettings, field: keyof Settings): boolean {
+  if (field === 'rootDiskSizeGB') return member.machine?.settings.rootDiskSizeGB !== wanted.rootDiskSizeGB
+  return differs(member, { [field]: wanted[field] })
 }
 
 const differs = ({ machine }: ClusterNode, settings: Settings): boolean => outOfDate(machine, settings).length > 0
@@ -209,8 +202,8 @@ function firstSettings(
   return groups.map((group) => {
     const { offering, rootDiskSizeGB } = clusterWide
     const shared = sharedAffinity(members.filter((member) => member.group === group.name))
-    const first = omitUndefined<NodeSettings>({ offering, rootDiskSizeGB, affinityGroups: shared?.slice() })
-    return { ...group, settings: { ...first, ...group.settings } }
+    const settings = omitUndefined<NodeSettings>({ offering, rootDiskSizeGB, affinityGroups: shared?.slice() })
+    return { ...group, settings }
   })
 }
 
