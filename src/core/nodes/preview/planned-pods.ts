@@ -4,7 +4,6 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
-import { titled } from '../availability/records/interruptions.ts'
 import { podsOn } from '../availability/workloads.ts'
 import { dataLeftBehind } from '../limits/local-data.ts'
 import { describePreemption } from '../limits/room.ts'
@@ -12,6 +11,7 @@ import type { PlannedBatch, PlannedNode } from '../state/cluster-insight.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
+import { listing } from './planned-workloads.ts'
 
 const podsWith = (placements: readonly PodPlacement[], wanted: Verdict): string[] => [
   ...new Set(placements.flatMap(({ pod, verdict }) => (verdict === wanted ? pod : []))),
@@ -108,7 +108,5 @@ export function folderNotes(facts: RunFacts, batches: readonly PlannedBatch[]): 
   const names = batches.flatMap(({ nodes }) => nodes.map(({ name }) => name))
   const pods = names.flatMap((name) => podsOn(facts, name))
   const title = 'any data in these hostPath folders or unclaimed volumes is lost with its machine'
-  return titled(title, [...new Set(dataLeftBehind(facts.observed, names, pods))]).map((message) =>
-    note(NodeReason.LocalData, message, 'Warning'),
-  )
+  return listing(NodeReason.LocalData, title, dataLeftBehind(facts.observed, names, pods), 'Warning')
 }

@@ -27,6 +27,7 @@ import { allOf, named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
+import { listing } from './planned-workloads.ts'
 
 /**
  * Returns the plan with the additions for a retirement, or unchanged for any other operation. `placements` are those of
@@ -114,8 +115,8 @@ function idleWorkloadNotes(facts: RunFacts): Note[] {
       nodeMatches(spec, node) && untolerated(node.spec?.taints, spec.tolerations ?? []) === undefined
     return chosen.some(admits) && !staying.some(admits) ? name : []
   })
-  const message = `these workloads have no pods now, and could only run on the chosen nodes: ${someOf(names, MAX_NAMED)}`
-  return names.length === 0 ? [] : [note(NodeReason.NoRoom, message, 'Warning')]
+  const title = 'these workloads have no pods now, and could only run on the chosen nodes'
+  return listing(NodeReason.NoRoom, title, names, 'Warning')
 }
 
 function returningPodNotes(facts: RunFacts, chosen: readonly ClusterNode[]): Note[] {

@@ -6,7 +6,6 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf } from '../../../api/resource.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../../../base/some-of.ts'
 import { mapInSteps, type Steps } from '../../../base/steps.ts'
 import { budgetState } from '../../drain/budgets.ts'
 import { DRAIN_LABELS, isLongJob, needsNewPlace } from '../../drain/filters.ts'
@@ -16,7 +15,7 @@ import type { Note } from '../../plan.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/blocking-pods.ts'
 import { isFlapping } from '../availability/pod-health.ts'
 import { remainingDamage } from '../availability/records/damage.ts'
-import { MAX_NAMED } from '../availability/records/interruptions.ts'
+import { MAX_NAMED, titled } from '../availability/records/interruptions.ts'
 import { lastingRefusal } from '../availability/refusals/refusals.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
@@ -38,8 +37,9 @@ import {
   victimsOf,
 } from './foreseen-gaps.ts'
 
-const listing = (reason: NodeReason, what: string, names: readonly string[], level?: Note['level']): Note[] =>
-  names.length === 0 ? [] : [note(reason, `${what}: ${someOf([...new Set(names)], MAX_NAMED)}`, level)]
+/** Returns a note that lists the distinct names after `what`, or nothing if there are none. */
+export const listing = (reason: NodeReason, what: string, names: readonly string[], level?: Note['level']): Note[] =>
+  titled(what, [...new Set(names)]).map((message) => note(reason, message, level))
 
 export const JOB_FIX = `give its pods the label ${DRAIN_LABELS[0]}=wait-completed`
 
@@ -97,44 +97,29 @@ export function* workloadNotes(
     gaps.flatMap(({ workload, loses, cause }) => (loses === what ? `${workload} (${cause})` : []))
   const flapping = pods.filter((pod) => isFlapping(pod, facts.now))
   const bare = new Set(pods.filter((pod) => !controllerOf(pod)).map(ownerName))
-  const { Interruption, DrainPreview } = NodeReason
+  const warn = (what: string, names: readonly string[]) => listing(NodeReason.Interruption, what, names, 'Warning')
+  const inform = (what: string, names: readonly string[]) => listing(NodeReason.DrainPreview, what, names)
   return [
-    ...listing(Interruption, 'these workloads will be without a Ready pod for a while', without('EveryPod'), 'Warning'),
-    ...listing(Interruption, 'these workloads will be without a majority for a while', without('Majority'), 'Warning'),
-    ...listing(
-      Interruption,
+    ...warn('these workloads will be without a Ready pod for a while', without('EveryPod')),
+    ...warn('these workloads will be without a majority for a while', without('Majority')),
+    ...warn(
       `these will be ended while running, and fail if they have no retry left, unless their pods have the label ${DRAIN_LABELS[0]}=wait-completed`,
       jobs.filter((job) => !bare.has(job)),
-      'Warning',
     ),
-    ...listing(
-      Interruption,
+    ...warn(
       'these have no controller, so they are gone for good once they are evicted',
       jobs.filter((job) => bare.has(job)),
-      'Warning',
     ),
-    ...listing(
-      Interruption,
+    ...warn(
       'the pods of these workloads would not come back after an eviction, which holds the operation',
       lost.map(({ workload, cause }) => `${workload} (${cause})`),
-      'Warning',
     ),
-    ...listing(
-      Interruption,
-      'these pods will be preempted by successors of higher priority',
-      victims.map(podName),
-      'Warning',
-    ),
+    ...warn('these pods will be preempted by successors of higher priority', victims.map(podName)),
     ...intolerantNotes(facts, pods),
     ...starts.toSorted((a, b) => b.level.localeCompare(a.level)).slice(0, MAX_NAMED),
-    ...listing(DrainPreview, 'the operation does not wait for pods that are not Ready now', alreadyShort(facts)),
-    ...listing(
-      DrainPreview,
-      'the operation does not wait for pods that have failed repeatedly',
-      flapping.map(ownerName),
-    ),
-    ...listing(
-      DrainPreview,
+    ...inform('the operation does not wait for pods that are not Ready now', alreadyShort(facts)),
+    ...inform('the operation does not wait for pods that have failed repeatedly', flapping.map(ownerName)),
+    ...inform(
       'how many pods these owners want is unknown, so their successors only have to be scheduled and not crash',
       others.map(ownerName),
     ),
