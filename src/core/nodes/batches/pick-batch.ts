@@ -69,7 +69,7 @@ export function orderedGroups({ spec, profile }: RunFacts): NodeGroup[] {
 
 export function workOf(facts: RunFacts): Work {
   const leftOut: LeftOut[] = []
-  const queue: { group: NodeGroup; candidates: ClusterNode[] }[] = []
+  const queue: Stage[] = []
   for (const group of orderedGroups(facts)) {
     const work = (facts.byGroup.get(group.name) ?? []).filter((member) => isWork(facts, member))
     const candidates = work.filter((member) => {
@@ -120,21 +120,15 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
   // An upgrade is not reordered by database primaries, because it has to begin with the first control node.
   const cost = (member: ClusterNode): number =>
     facts.profile.changesVersion ? 0 : byLabel(facts, member, failoverCost(facts, member))
-  if (first.tier === undefined)
-    return pickFrom(
-      facts,
-      first,
-      first.candidates.toSorted((a, b) => cost(a) - cost(b)),
-    )
+  const byCost = (a: ClusterNode, b: ClusterNode): number => cost(a) - cost(b)
+  if (first.tier === undefined) return pickFrom(facts, first, first.candidates.toSorted(byCost))
   const stages = queue.filter(({ tier, candidates }) => tier === first.tier && candidates.every(isServing))
   const blockage = blockageOf(facts)
   for (;;) {
     const least = Math.min(...stages.flatMap(({ candidates }) => candidates.map(blockage)))
     const isNext = (member: ClusterNode): boolean => blockage(member) === least
-    const [next] = untriedFirst(
-      facts,
-      stages.flatMap(({ candidates }) => candidates.filter(isNext)),
-    )
+    const leastBlocked = stages.flatMap(({ candidates }) => candidates.filter(isNext))
+    const [next] = untriedFirst(facts, leastBlocked)
     const stage = stages.find(({ candidates }) => next && candidates.includes(next)) ?? first
     const open = untriedFirst(facts, stage.candidates.filter(isNext))
     if (!open.slice(0, 1).some((member) => discoverNoRoom(facts, member))) return pickFrom(facts, stage, open)

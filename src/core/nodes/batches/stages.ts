@@ -13,8 +13,7 @@ import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { isDead } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { isRunning, isServing } from '../state/run-facts.ts'
+import { isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
 
 export interface Stage {
   readonly group: NodeGroup
@@ -30,6 +29,7 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
   // An upgrade does not move nodes that are down to the front, because no kubelet may be newer than an API server.
   const downGoFirst =
     !facts.profile.changesVersion && groups.slice(1).some(({ candidates }) => !candidates.every(isServing))
+  const byTier = (members: readonly ClusterNode[]) => Map.groupBy(members, (member) => tierOf(facts, member))
   const stages = groups.flatMap(({ group, candidates }, index) => {
     const endOfType = groups.findLastIndex((other) => other.group.type === group.type) + 0.5
     const positionOf = (member: ClusterNode): number => {
@@ -38,12 +38,7 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
       return isPostponed(facts, member) ? endOfType : index
     }
     return [...Map.groupBy(candidates, positionOf)].flatMap(([position, members]) =>
-      [...Map.groupBy(members, (member) => tierOf(facts, member))].map(([tier, own]) => ({
-        position,
-        tier,
-        group,
-        own,
-      })),
+      [...byTier(members)].map(([tier, own]) => ({ position, tier, group, own })),
     )
   })
   return stages

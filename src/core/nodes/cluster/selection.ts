@@ -6,8 +6,7 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { closest } from '../../../base/closest.ts'
 import type { NodesObserved } from '../model.ts'
-import type { Problem } from '../state/problem.ts'
-import { missingData, named } from '../state/problem.ts'
+import { missingData, named, type Problem } from '../state/problem.ts'
 import { isSelected } from '../state/run-facts.ts'
 
 export function selectionRefusal(observed: NodesObserved): Problem | undefined {
@@ -41,11 +40,9 @@ function mismatch(observed: NodesObserved): string | undefined {
   if (name !== undefined) {
     if (ungrouped.includes(name)) return `node ${name} belongs to no node group`
     // The message has room for only a few names, so the one that was probably meant comes first.
-    const meant = closest(
-      name,
-      members.map((member) => member.name),
-    )
-    const listed = members.toSorted((a, b) => Number(b.name === meant) - Number(a.name === meant))
+    const names = members.map((member) => member.name)
+    const meant = closest(name, names)
+    const listed = names.toSorted((a, b) => Number(b === meant) - Number(a === meant))
     return `there is no node ${name}; the cluster has ${named(listed) || 'none'}`
   }
   const zones = new Set(members.flatMap(({ zone }) => zone ?? []))

@@ -166,13 +166,9 @@ export function excludeForNodeChecks(facts: RunFacts, node: NodeFacts | undefine
 /** Returns the DaemonSets whose pods must be Ready on the node before it returns to the load balancers. */
 export function excludingDaemons(facts: RunFacts, { name, node }: ClusterNode): DaemonSet[] {
   const uids = node?.guards?.excludedFor
-  return uids
-    ? absentDaemons(
-        facts,
-        name,
-        awaitedDaemonSets(facts).filter(({ metadata }) => uids.includes(metadata.uid)),
-      )
-    : []
+  if (uids === undefined) return []
+  const awaited = awaitedDaemonSets(facts).filter(({ metadata }) => uids.includes(metadata.uid))
+  return absentDaemons(facts, name, awaited)
 }
 
 /**

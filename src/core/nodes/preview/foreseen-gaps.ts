@@ -166,12 +166,8 @@ function singleReplica(facts: RunFacts, workload: Workload, placements: readonly
   if (workload.kind !== 'Deployment') return { cause, fix: 'run two replicas' }
   if (workload.object.spec.strategy?.type === 'Recreate' || workload.pods.some((pod) => exclusiveClaim(facts, pod)))
     return { cause: `${cause}, which cannot run twice`, fix: window }
-  const mayStartFirst =
-    whyNotFirst(
-      facts,
-      workload,
-      placements.map(({ from }) => from),
-    ) === undefined
+  const nodes = placements.map(({ from }) => from)
+  const mayStartFirst = whyNotFirst(facts, workload, nodes) === undefined
   const fix = `run two replicas${mayStartFirst ? `, or annotate it with ${Annotation.startFirst}=true` : ''}`
   const [quota] = workload.pods.flatMap((pod) => fullQuota(facts.observed.scheduling, pod) ?? [])
   return { cause, fix: quota === undefined ? fix : `raise ${quota}, and then ${fix}` }

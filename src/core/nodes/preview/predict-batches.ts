@@ -44,15 +44,10 @@ export interface PredictedBatch {
  */
 const MAX_PLACED_PODS = 40_000
 
-export function* predictBatches(
-  facts: RunFacts,
-  { queue, leftOut }: Work,
-  mostPods = MAX_PLACED_PODS,
-): Steps<PredictedBatch[]> {
+export function* predictBatches(facts: RunFacts, { queue }: Work, mostPods = MAX_PLACED_PODS): Steps<PredictedBatch[]> {
   const course: Prediction = {
     cluster: createProjection(facts),
     left: queue.map(({ candidates, ...stage }) => ({ ...stage, names: new Set(candidates.map(({ name }) => name)) })),
-    leftOut,
     isClean: false,
   }
   const batches: PredictedBatch[] = []
@@ -106,7 +101,6 @@ interface Prediction {
   readonly cluster: ProjectedCluster
   /** The stages with the names of their nodes that are still to be done, in order. */
   readonly left: readonly (Omit<Stage, 'candidates'> & { readonly names: Set<string> })[]
-  readonly leftOut: Work['leftOut']
   /**
    * Whether a batch of workers has passed the preflight checks while every node was in service. Later batches of
    * workers then only need the check that their pods fit elsewhere.
@@ -132,7 +126,7 @@ function nextBatch(course: Prediction): PredictedBatch | undefined {
   }
 }
 
-function pick({ cluster, left, leftOut }: Prediction): BatchSelection | undefined {
+function pick({ cluster, left }: Prediction): BatchSelection | undefined {
   const { facts } = cluster
   const queue = left
     .filter(({ names }) => names.size > 0)
@@ -140,7 +134,7 @@ function pick({ cluster, left, leftOut }: Prediction): BatchSelection | undefine
       ...stage,
       candidates: [...names].flatMap((name) => facts.byName.get(name) ?? []),
     }))
-  return pickBatch(facts, { queue, leftOut })
+  return pickBatch(facts, { queue, leftOut: [] })
 }
 
 function preflightOf(course: Prediction, { group, members }: BatchSelection): readonly Problem[] {

@@ -9,7 +9,7 @@ import { hasTargetFor } from '../availability/proof/targets.ts'
 import { findWorkload } from '../availability/workloads.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import { placementRequest } from '../limits/room.ts'
-import type { ClusterNode, EtcdFacts, NodeFacts, NodesObserved } from '../model.ts'
+import type { ClusterNode, EtcdFacts, EtcdMemberFacts, NodeFacts, NodesObserved } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { releaseNode } from '../state/action.ts'
 import { changesOf } from '../state/out-of-date.ts'
@@ -147,11 +147,8 @@ function etcdWith({ observed }: RunFacts, back: readonly ClusterNode[]): EtcdFac
 /** Returns a state of etcd in which every machine that hosts etcd is a healthy voter. */
 function healthyEtcd(facts: RunFacts): EtcdFacts {
   const holders = facts.observed.members.filter((member) => holdsEtcd(facts, member))
-  const members = holders.map(({ name, machine }) => ({
-    name,
-    ...(machine === undefined ? {} : { machineId: machine.id }),
-    healthy: true,
-    voter: true,
-  }))
+  const members = holders.map(({ name, machine }) =>
+    omitUndefined<EtcdMemberFacts>({ name, machineId: machine?.id, healthy: true, voter: true }),
+  )
   return { ready: true, members }
 }

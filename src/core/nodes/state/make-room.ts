@@ -3,14 +3,12 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { ZONE_LABEL } from '../../../api/node-facts.ts'
 import { memoize } from '../../../base/memoize.ts'
-import type { PoolLabels } from '../../placement/placeholder-place.ts'
-import { mayRunOnNewNode } from '../../placement/placeholder-place.ts'
+import { mayRunOnNewNode, type PoolLabels } from '../../placement/placeholder-place.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { Placeholder, RoomFacts } from '../room-facts.ts'
 import { isStaying } from './command.ts'
 import { overridesOf } from './overrides.ts'
-import type { RunFacts } from './run-facts.ts'
-import { fits, isForced } from './run-facts.ts'
+import { fits, isForced, type RunFacts } from './run-facts.ts'
 import { letsPodsWait } from './surge.ts'
 
 /**

@@ -5,8 +5,7 @@
  */
 
 import type { NodesObserved } from '../model.ts'
-import type { Way } from './way.ts'
-import { wayOf } from './way.ts'
+import { type Way, wayOf } from './way.ts'
 
 /** What becomes of a drained node. Whether a replacement joins before or after the drain is a fact of each batch (`surge.ts`). */
 type Fate = 'Returns' | 'Replaced' | 'Removed'

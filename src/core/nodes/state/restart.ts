@@ -5,17 +5,14 @@
 
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
-import type { OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { RestartRequest } from '../../../api/v1alpha1/rollout-fields.ts'
-import type { ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodeFacts } from '../model.ts'
+import type { RunFacts } from './run-facts.ts'
 
 /** The Node condition type that conventionally signals that a reboot is required. */
 const REBOOT_REQUIRED = 'RebootRequired'
 
-interface Run {
-  readonly observed: NodesObserved
-  readonly lock: OperationLock
-}
+type Run = Pick<RunFacts, 'observed' | 'lock'>
 
 /** Returns the ID of a rolling restart, which defaults to the operation's UID, or undefined for any other operation. */
 export function restartIdOf({ observed: { operation } }: Pick<Run, 'observed'>): string | undefined {
