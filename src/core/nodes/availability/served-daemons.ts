@@ -7,7 +7,7 @@ import { daemonRunsOn } from '../../placement/daemons.ts'
 import { isRolledBack } from '../limits/repair.ts'
 import { expectedSuccessors } from '../limits/successor-labels.ts'
 import type { ClusterNode } from '../model.ts'
-import { isStaying } from '../state/command.ts'
+import { isNotChosen } from '../state/command.ts'
 import { overridesOf } from '../state/overrides.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
@@ -21,7 +21,7 @@ function leavingWith(facts: RunFacts, going: readonly ClusterNode[]): (name: str
   return (name) => {
     const member = byName.get(name)
     if (member === undefined) return observed.retired?.some((one) => one.name === name) === true
-    return going.includes(member) || entries.has(name) || (keepsEmptiedNodes(profile) && !isStaying(member))
+    return going.includes(member) || entries.has(name) || (keepsEmptiedNodes(profile) && !isNotChosen(member))
   }
 }
 

@@ -17,7 +17,7 @@ import { describeUnplaced } from '../../placement/mover.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { ClusterNode } from '../model.ts'
-import { isStaying } from '../state/command.ts'
+import { isNotChosen } from '../state/command.ts'
 import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'
 import { isInOldPool, makesRoom, mayGetNewNode } from '../state/make-room.ts'
 import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
@@ -45,7 +45,7 @@ const closedToRetirement = memoize(
     new Set(
       [
         ...observed.members.filter(
-          (one) => !isStaying(one) || notInService(observed, one) || isInOldPool(observed, one),
+          (one) => !isNotChosen(one) || notInService(observed, one) || isInOldPool(observed, one),
         ),
         ...(observed.retired ?? []),
       ].map(({ name }) => name),

@@ -21,7 +21,7 @@ import { describePreemption, placementRequest, podsWithoutRoom, roomAdvice } fro
 import { isUnreachable, podsLeftOn } from '../limits/unreachable.ts'
 import type { ClusterNode } from '../model.ts'
 import type { PlannedMove, RolloutPlan } from '../state/cluster-insight.ts'
-import { isDue, isStaying } from '../state/command.ts'
+import { isDue, isNotChosen } from '../state/command.ts'
 import { makesRoom } from '../state/make-room.ts'
 import { allOf, named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
@@ -107,7 +107,7 @@ function idleWorkloadNotes(facts: RunFacts): Note[] {
       .filter(({ metadata }) => [facts.byName.get(metadata.name) ?? []].flat().some(matches))
       .map(restartedNode)
   const chosen = nodesThat(isDue)
-  const staying = nodesThat(isStaying)
+  const staying = nodesThat(isNotChosen)
   const names = allWorkloads(facts).flatMap(({ kind, name, object, pods }) => {
     const spec = object?.spec.template.spec
     if (spec === undefined || kind === 'ReplicaSet' || pods.length > 0) return []

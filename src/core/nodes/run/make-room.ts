@@ -35,7 +35,7 @@ import { WRITES_PER_PASS } from '../neighbours/node-labels.ts'
 import type { Placeholder } from '../room-facts.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import { isStaying } from '../state/command.ts'
+import { isNotChosen } from '../state/command.ts'
 import { makesRoom, nodesWithRoomMade, oldPoolLabels, unboundPlaceholders } from '../state/make-room.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -58,7 +58,7 @@ const EVENT_POLL_MS = 1_000
 export function windowSize(facts: RunFacts, batchSize: number): number {
   const { members, retired = [], capabilities } = facts.observed
   if (!keepsEmptiedNodes(facts.profile)) return batchSize
-  const chosen = members.filter((member) => !isStaying(member)).length + retired.length
+  const chosen = members.filter((member) => !isNotChosen(member)).length + retired.length
   return Math.max(batchSize, capabilities.roomWindow ?? Math.max(MIN_WINDOW, Math.floor(chosen * WINDOW_SHARE)))
 }
 

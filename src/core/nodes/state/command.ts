@@ -19,7 +19,7 @@ export const MAINTENANCE_OWNER = `${MAINTAINED_CLUSTER.namespace}/${MAINTAINED_C
 
 export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean => spec.provider.type === COMMAND_PROVIDER
 
-export const isStaying = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'NotChosen'
+export const isNotChosen = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'NotChosen'
 
 /** Returns true if the node is selected for the run, and its command has not started yet. */
 export const isDue = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'Due'

@@ -6,7 +6,7 @@ import { memoize } from '../../../base/memoize.ts'
 import { mayRunOnNewNode, type PoolLabels } from '../../placement/placeholder-place.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { Placeholder, RoomFacts } from '../room-facts.ts'
-import { isStaying } from './command.ts'
+import { isNotChosen } from './command.ts'
 import { overridesOf } from './overrides.ts'
 import { fits, isForced, type RunFacts } from './run-facts.ts'
 import { letsPodsWait } from './surge.ts'
@@ -39,7 +39,7 @@ export function oldPoolLabels({ observed }: RunFacts): PoolLabels {
 
 /** Returns true for a worker that has joined the pool which is being retired, so that a pod would gain nothing by moving there. */
 export function isInOldPool({ capabilities: { oldPool } }: NodesObserved, member: ClusterNode): boolean {
-  return oldPool?.matchLabels !== undefined && member.type === 'worker' && isStaying(member) && fits(oldPool, member)
+  return oldPool?.matchLabels !== undefined && member.type === 'worker' && isNotChosen(member) && fits(oldPool, member)
 }
 
 /** Returns true if an autoscaler could add a node for the pod. It adds no control nodes, and none to which a pod is pinned. */

@@ -49,16 +49,6 @@ describe('when settings may be stored', () => {
     expect(refuseStoring(aManagedCluster({}, { state }))?.reason).toBe(reason)
   })
 
-  it('is refused while an operation holds the cluster, and names the operation', () => {
-    const since = { startedAt: '2026-01-05T12:00:00Z', from: 'Running' as const }
-    const operation = { name: 'roll', uid: 'op-1', type: 'Rollout' as const, ...since }
-    expect(refuseStoring(aManagedCluster({}, { state: 'Updating', operation }))).toEqual({
-      reason: 'ClusterBusy',
-      message:
-        'operation roll (Rollout) holds the cluster since 2026-01-05T12:00:00Z: wait for it to finish, or cancel it',
-    })
-  })
-
   it('not in one that is being deleted', () => {
     const cluster = aManagedCluster()
     const metadata = { ...cluster.metadata, deletionTimestamp: '2026-01-05T12:00:00Z' }

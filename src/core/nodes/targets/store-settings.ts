@@ -9,7 +9,7 @@ import { cannotLose } from '../limits/quorum.ts'
 import type { ClusterFacts, ClusterNode, ManagedClusterObserved } from '../model.ts'
 import type { ProviderProblems, Settings } from '../provider-facts.ts'
 import type { SettingsChanges } from '../state/cluster-insight.ts'
-import { lockOf, stateOf } from '../state/held-cluster.ts'
+import { stateOf } from '../state/held-cluster.ts'
 import { largerDisk, outOfDate, RESTART_SETTINGS, sameSet } from '../state/out-of-date.ts'
 import type { Problem } from '../state/problem.ts'
 import { countByType, isStopped } from '../state/run-facts.ts'
@@ -98,13 +98,8 @@ export function settingsChanges(stored: readonly NodeGroup[], asked: readonly No
   return changes.length === 0 ? undefined : changes
 }
 
-/** Returns a problem if settings cannot be stored now, because an operation has locked the cluster or it is being destroyed. */
+/** Returns a problem if settings cannot be stored, because the cluster is being destroyed. */
 export function refuseStoring(cluster: ManagedCluster): Problem | undefined {
-  const lock = lockOf(cluster)
-  if (lock !== undefined) {
-    const message = `operation ${lock.name} (${lock.type}) holds the cluster since ${lock.startedAt}: wait for it to finish, or cancel it`
-    return { reason: NodeReason.ClusterBusy, message }
-  }
   const isGoing = stateOf(cluster) === ClusterState.Destroying || cluster.metadata.deletionTimestamp !== undefined
   return isGoing ? { reason: NodeReason.StateRefused, message: 'the cluster is being destroyed' } : undefined
 }
