@@ -78,12 +78,12 @@ test('a failed last hook freezes a rotation', () => {
 })
 
 test('a failed last hook does not hide the failure before it', () => {
-  const outcome = { phase: 'Failed' as const, reason: 'DrainFailed', message: 'blocked' }
+  const outcome = { phase: 'Failed' as const, reason: 'DrainFailed', message: 'blocked', obstacle: 'BudgetExhausted' }
   const { plan, play } = world(
     { when: 'AfterNode' },
     { lock: { outcome, afterNode: [{ name: 'w1', group: 'worker' }] } },
   )
   play({ state: 'Failed' })
-  const both = { reason: 'DrainFailed', message: 'blocked; then w1: hook h said no' }
+  const both = { reason: 'DrainFailed', message: 'blocked; then w1: hook h said no', obstacle: 'BudgetExhausted' }
   expect(plan().actions).toMatchObject([{ status: { operation: { outcome: both } } }])
 })

@@ -268,9 +268,9 @@ function stopped(facts: RunFacts, problem: Problem): OperationLock {
   const { lock } = facts
   const { outcome, freeze } = lock
   if (outcome === undefined && facts.profile.freezes) return freeze === undefined ? withFailure(facts, problem) : lock
-  const reason = outcome?.phase === 'Failed' ? outcome.reason : problem.reason
+  const first = outcome?.phase === 'Failed' ? outcome : { reason: problem.reason }
   const message = outcome === undefined ? problem.message : fitStatus(`${outcome.message}; then ${problem.message}`)
-  return { ...lock, outcome: { phase: 'Failed', reason, message } }
+  return { ...lock, outcome: { ...first, phase: 'Failed', message } }
 }
 
 const touches = (action: NodeAction, name: string): boolean =>
