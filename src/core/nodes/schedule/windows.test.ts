@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { isOpenOnWallClock } from '../../../../test/support/checks/wall-clock.ts'
 import { aManagedCluster } from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
+import { NODE_TIMEOUT_SETTING } from '../../../api/v1alpha1/cloudstack-settings.ts'
 import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
 import type { WeeklyWindow } from '../../../api/v1alpha1/weekly-window.ts'
 import { describeOpening, earliestStart, windowHold } from './windows.ts'
@@ -98,6 +99,13 @@ test('adjacent windows in different time zones form one', () => {
 test('an abbreviation in place of a time zone opens no window', () => {
   const cluster = aManagedCluster({ policy: { windows: [{ start: '00:00', end: '00:00', timeZone: 'BST' }] } })
   expect(windowHold(cluster, Date.parse('2027-01-01'))).toMatchObject({ reason: 'PolicyInvalid' })
+})
+
+test('a window that is too short names the timeout that applies', () => {
+  const policy = { windows: [{ start: '12:00', end: '12:45' }] }
+  const cloudstack = { configuration: { [NODE_TIMEOUT_SETTING]: 3600 } }
+  const cluster = aManagedCluster({ policy, provider: { type: 'cloudstack', cloudstack } } as never)
+  expect(windowHold(cluster, Date.parse('2027-01-01'))?.message).toContain(`3600s (${NODE_TIMEOUT_SETTING})`)
 })
 
 test('equal start and end mean 24 hours', () => {

@@ -8,6 +8,7 @@ import { occurrences, union } from '../../weekly/occurrences.ts'
 import { type Interval, isTimeZone, localTime } from '../../weekly/time-zone.ts'
 import type { Problem } from '../state/problem.ts'
 import { nodeTimeoutMs } from '../state/run-facts.ts'
+import { describeNodeTimeout } from '../state/timeouts.ts'
 
 /** The reason why automatic work may not start. */
 export interface Hold extends Problem {
@@ -26,7 +27,7 @@ const SEARCH_MS = 22 * DAY_MS
  * `nodeTimeout`, so that much of the window must be left.
  */
 export function windowHold(cluster: ManagedCluster, now: number): Hold | undefined {
-  const { policy, nodeTimeout } = cluster.spec
+  const { policy } = cluster.spec
   const unknown = policy.windows?.find(({ timeZone }) => timeZone !== undefined && !isTimeZone(timeZone))
   if (unknown !== undefined) {
     const message = `policy.windows has the unknown time zone "${unknown.timeZone}": use an IANA name such as Europe/Berlin`
@@ -35,7 +36,7 @@ export function windowHold(cluster: ManagedCluster, now: number): Hold | undefin
   const until = earliestStart(policy, now, nodeTimeoutMs(cluster))
   if (until === now) return undefined
   if (until === undefined) {
-    const message = `no window is longer than nodeTimeout (${nodeTimeout}), the time a batch may take: widen a window or lower nodeTimeout`
+    const message = `no window is longer than ${describeNodeTimeout(cluster.spec)}, the time a batch may take: widen a window or lower that setting`
     return { reason: NodeReason.WindowTooShort, message }
   }
   const message = `${whyClosed(cluster, now)}; the next window opens at ${describeOpening(policy, until)}`
@@ -50,11 +51,12 @@ export function describeOpening({ windows = [] }: RotationPolicy, opening: numbe
   return `${formatTimestamp(opening)}${local}`
 }
 
-function whyClosed({ spec: { policy, nodeTimeout } }: ManagedCluster, now: number): string {
+function whyClosed({ spec }: ManagedCluster, now: number): string {
+  const { policy } = spec
   const exception = exceptionsOf(policy).find(({ start, end }) => start <= now && now < end)
   if (exception !== undefined) return `maintenance is suspended (${exception.reason ?? 'policy.exceptions'})`
   return earliestStart(policy, now, 0) === now
-    ? `the window closes within nodeTimeout (${nodeTimeout})`
+    ? `the window closes within ${describeNodeTimeout(spec)}`
     : 'no maintenance window is open'
 }
 
