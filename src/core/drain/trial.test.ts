@@ -63,9 +63,9 @@ describe('findings from dry-run responses', () => {
   it('are counted in a sentence', () => {
     const previews = [preview('n1', [pod('a1', 'a'), pod('a2', 'a'), pod('a3', 'a')])]
     expect(describeTrials(previews, answers({ a1: 'Accepted', a2: 'Budget' }))).toBe(
-      '2 of 3 evictions were tried as dry runs: 1 would be refused now',
+      'without evicting any pod, Kobe asked the API server about 2 of 3 evictions: it would refuse 1 now',
     )
-    expect(describeTrials(previews, answers({ a1: 'Throttled' }))).toContain('1 had no answer, and no more were tried')
+    expect(describeTrials(previews, answers({ a1: 'Throttled' }))).toContain('did not answer for 1, so Kobe stopped asking')
   })
 })
 

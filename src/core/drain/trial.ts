@@ -3,6 +3,7 @@
  * PodDisruptionBudgets and admission webhooks, but evicts nothing.
  */
 
+import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import type { Answer, EvictionAnswer } from './model.ts'
 import type { PodRef } from './pod.ts'
@@ -72,6 +73,6 @@ export function describeTrials(previews: readonly NodePreview[], answers: TrialA
   const count = (...of: readonly Answer[]): number => responses.filter(({ answer }) => of.includes(answer)).length
   const refused = count('Budget', 'Denied', 'Forbidden', 'ServerError')
   const silent = count('NoAnswer', 'Throttled')
-  const unanswered = silent === 0 ? '' : `, ${silent} had no answer, and no more were tried`
-  return `${responses.length} of ${evicts.length} evictions were tried as dry runs: ${refused} would be refused now${unanswered}`
+  const unanswered = silent === 0 ? '' : `, and did not answer for ${silent}, so Kobe stopped asking`
+  return `without evicting any pod, Kobe asked the API server about ${responses.length} of ${plural(evicts.length, 'eviction')}: it would refuse ${refused || 'none'} now${unanswered}`
 }

@@ -47,7 +47,7 @@ describe('what is asked about a cluster', () => {
       ['workers', 5, 5],
     ])
     expect(notes.map(({ message }) => message)).toContain(
-      '12 of 12 evictions were tried as dry runs: 0 would be refused now',
+      'without evicting any pod, Kobe asked the API server about 12 of 12 evictions: it would refuse none now',
     )
     expect(await evictable()).toEqual(before)
   })
