@@ -5,7 +5,7 @@ import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { CLUSTER, inWorld, runScenario } from '../../explore/clusters/run-scenario.ts'
-import { generateScenario, restartOf } from '../../explore/clusters/scenario.ts'
+import { crowdedWorkers, generateScenario, restartOf } from '../../explore/clusters/scenario.ts'
 
 /** Every way has a seed among these. */
 const SEEDS = 12
@@ -25,6 +25,8 @@ test.for([
   [277, 'retirement', 'kills', 'replaces'],
   [349, 'retirement', 'only-copy', 'replaces'],
   [358, 'retirement', 'daemon', 'deletes'],
+  [701885, 'retirement', 'closed', 'replaces'],
+  [700584, 'restart', 'priorities'],
   [19, 'rotation', 'bad-change'],
   [67, 'rotation', 'bad-signal'],
   [28, 'rotation-without-surge', 'bad-change'],
@@ -34,6 +36,14 @@ test.for([
   expect([scenario.operation, scenario.retirement?.command]).toEqual([operation, command])
   expect(scenario.ingredients.map(({ name }) => name)).toContain(ingredient)
   expect(await runScenario(scenario)).toEqual([])
+})
+
+test('a pod that is evicted at the end of a long drain gets time to start, although others wait for the new node', async () => {
+  const budget = { name: 'db', spec: { maxUnavailable: 1 } }
+  const spec = { podManagementPolicy: 'Parallel' }
+  const db = { name: 'db', kind: 'StatefulSet', replicas: 2, on: 1, spec, budget, rebalancesFor: 450 } as const
+  const apps = [{ ...db, script: { 'ready-delay': '8s' } }, ...crowdedWorkers('crowded', 'placeholder')]
+  expect(await runScenario(restartOf({ apps }, { operation: 'rotation-without-surge' }))).toEqual([])
 })
 
 test('the check and the result name a Job on a node that is not Ready', async () => {

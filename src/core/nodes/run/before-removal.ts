@@ -88,14 +88,27 @@ function startingProblem(facts: RunFacts): Problem | undefined {
   return starting.length === 0 ? undefined : { reason: NodeReason.PodsNotReady, message }
 }
 
+/**
+ * Returns since when the machine has been kept for the successor that has taken longest, or 0 if that is unknown. A pod
+ * that was evicted at the end of a long drain would otherwise get no time to start.
+ */
+function awaitedSince(facts: RunFacts, waiting: readonly TrimmedPod[]): number {
+  const starts = disturbedWorkloads(facts).flatMap(({ workload, shortage, unready }) => {
+    if (shortage === undefined) return []
+    if (unready.length === 0) return creationRefusal(facts, workload) ? 0 : facts.now
+    return unready.filter((pod) => !waiting.includes(pod)).map(createdAt)
+  })
+  return starts.length === 0 ? 0 : Math.min(...starts)
+}
+
 /** Returns a step that keeps the machine until the evicted pods are Ready elsewhere, except those that wait for its replacement. */
 function awaitRecovery(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const waiting = displacedPods(facts).filter((pod) => schedulingFailureOf(pod) && waitsForBatch(facts, pod))
   const problem = damageBeforeRemoval(facts, member) ?? strandedProblem(facts, waiting) ?? startingProblem(facts)
   if (problem === undefined) return undefined
   // A pod that was Pending before the drain has not been waiting for this machine all that time.
-  const waitsSince = (pod: TrimmedPod): number => Math.max(createdAt(pod), drainStart(facts, member.name))
-  const isOverdue = waiting.some((pod) => facts.now >= waitsSince(pod) + MAX_WAIT_BESIDE_PENDING_MS)
+  const since = Math.max(drainStart(facts, member.name), awaitedSince(facts, waiting))
+  const isOverdue = waiting.some((pod) => facts.now >= Math.max(createdAt(pod), since) + MAX_WAIT_BESIDE_PENDING_MS)
   const advice = `if it depends on ${someOf(waiting.map(podName))}, which must wait for the new node, annotate it with ${Annotation.waitForReady}=false`
   return isOverdue ? failStep(problem.reason, `${problem.message}: ${advice}`) : keepMachine(facts, member, problem)
 }
