@@ -11,6 +11,7 @@ import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { someOf } from '../../base/some-of.ts'
 import { isStartingUp } from '../nodes/limits/joining.ts'
 import type { NewNode } from '../nodes/state/in-service.ts'
 import { barrierId, barrierIdsOf, whyNotInService } from '../nodes/state/in-service.ts'
@@ -98,9 +99,11 @@ const whyNoReplacement = (
 ): string | undefined => whyNotInService(stateOfNew(node), { taints, offer }, options.overrides)
 
 function whyUnreplaced(record: RunRecord, retired: RetiredNode, nodes: readonly Node[]): string {
-  const [node] = candidatesFor(record, retired, nodes)
-  if (node === undefined) return 'no new worker has joined'
-  return `the new node ${node.metadata.name} ${whyNoReplacement(record, retired, node) ?? 'has just become Ready'}`
+  const causes = candidatesFor(record, retired, nodes).map(
+    (node) =>
+      `the new node ${node.metadata.name} ${whyNoReplacement(record, retired, node) ?? 'has just become Ready'}`,
+  )
+  return causes.length === 0 ? 'no new worker has joined' : someOf(causes)
 }
 
 function withSeenNodes(record: RunRecord, nodes: readonly Node[]): RunRecord {
