@@ -58,6 +58,10 @@ export const EXEMPTIONS = {
   ],
   oneStayingSuspect: ['N37', 'a result that names only one of the staying nodes on which pods served badly'],
   unforeseeable: ['N23', 'a check that misses what tenants, hooks, a forced drain or a fault of the targets do later'],
+  preemptedInWideRun: [
+    'N24',
+    'a check, which assumes one node at a time, that misses a preemption of a wider run whose result says so',
+  ],
   unwatchedGap: ['N31', 'an unreported gap in a time that the result names as not watched, or right beside a kill'],
   invisibleGap: ['N24', 'an unreported gap that was over before a node without power turned NotReady'],
   shortGap: ['N24', 'an unreported gap that is shorter than the 50 reported ones'],

@@ -102,6 +102,8 @@ export class Observer {
   readonly #evictedFrom = new Map<App, Set<string>>()
   /** Apps that crash everywhere, but whose evicted pod was too new to show it. */
   readonly #seemedSound = new Set<App>()
+  /** The names of the apps whose last Ready pod has been preempted. */
+  readonly #downByPreemption = new Set<string>()
   #failovers = 0
   readonly #changed = new Set<App>()
   /** What tenants have changed since a node was last removed, which is when a rotation orders the next machine. */
@@ -215,6 +217,7 @@ export class Observer {
   /** The scheduler has marked the pod, and is about to delete it. */
   #preempted(app: App, pod: Stored): void {
     if (pod.spec.priority < 0) return
+    if (this.#ready(app) === 1) this.#downByPreemption.add(app.name)
     const isHarm =
       this.#ready(app) === 1 &&
       !this.accepts('harmlessPreemption', !(app.budget ?? app.isConfined)) &&
@@ -343,8 +346,14 @@ export class Observer {
   foresaw({ gaps, jobs, blocked, warnings }: Stored, { phase, message }: { phase: string; message: string }): void {
     const isForeseeable = ({ trouble, later, flaps, blocks }: App): boolean =>
       !trouble && !later && (!flaps || !!blocks)
+    const isAdmittedPreemption = (name: string): boolean =>
+      this.#downByPreemption.has(name) && new RegExp(`default/${name} for \\w+ \\(not foreseen\\)`).test(message)
     const missed = [...this.#interrupted]
       .filter(({ name }) => !JSON.stringify([gaps, jobs]).includes(`default/${name}"`))
+      .filter(
+        ({ name }) =>
+          !this.accepts('preemptedInWideRun', this.#scenario.maxUnavailable > 1 && isAdmittedPreemption(name)),
+      )
       .map(({ name }) => `${name}: the check did not name its interruption`)
     if (phase !== 'Succeeded' && blocked.length + warnings.length === 0)
       missed.push(`the check did not foresee: ${message}`)
