@@ -14,27 +14,23 @@ const NEVER_FITS = restartOf({
   apps: [deployment('web', { replicas: 5 }), deployment('huge', { pod: requesting('100') })],
 })
 
-/** The first drain finds the pod down after its first restart. */
+/** The first drain finds the pod down after its first restart. Its successor waits for that node, and is not evicted again. */
 const SECOND_CRASH = restartOf({
-  apps: [deployment('flapping', { on: 1, script: { 'crash-after': '84s' }, flaps: true })],
+  apps: [
+    deployment('flapping', {
+      ...{ on: 1, isPinned: true, pod: { nodeSelector: { 'kubernetes.io/hostname': 'worker-1' } } },
+      ...{ script: { 'crash-after': '90s' }, flaps: true },
+    }),
+  ],
 })
 
-/** A budget blocks the dead worker, so the first nodes that go are sound ones. */
-const BLOCKED_REPAIR = restartOf(
-  {
-    dead: 5,
-    apps: [
-      ...crowdedWorkers('crowded', 'budgeted'),
-      deployment('kept', { on: 5, blocks: 'all', budget: { name: 'kept', spec: { maxUnavailable: 0 } } }),
-    ],
-  },
-  { operation: 'rotation-without-surge', maxUnavailable: 3 },
+/** Until the dead worker is replaced, the pod of the second one fits only in the place of those on the first. */
+const CROWDED_BESIDE_DEAD = restartOf(
+  { dead: 3, apps: crowdedWorkers('crowded', 'budgeted').slice(0, 2) },
+  { operation: 'rotation-without-surge', maxUnavailable: 2 },
 )
 
-const SLOW_STARTS = restartOf(
-  { apps: [deployment('web', { replicas: 5, script: { 'ready-delay': '110s' } })] },
-  { operation: 'rotation' },
-)
+const WITH_DAEMON = restartOf({ apps: [{ name: 'agent', kind: 'DaemonSet', replicas: 0 }] }, { operation: 'rotation' })
 
 async function rotateTwice({ api, operate, verdicts }: MessyWorld): Promise<Verdict[]> {
   await operate()
@@ -48,8 +44,8 @@ async function rotateTwice({ api, operate, verdicts }: MessyWorld): Promise<Verd
 const BY_HAND: Readonly<Record<string, (trace: (line: string) => void) => Promise<Verdict[]>>> = {
   'with a pod that never fits': (trace) => runScenario(NEVER_FITS, trace),
   'with a pod that has just crashed again': (trace) => runScenario(SECOND_CRASH, trace),
-  'whose dead node is blocked': (trace) => runScenario(BLOCKED_REPAIR, trace),
-  'that is rotated twice': (trace) => inWorld(SLOW_STARTS, rotateTwice, trace),
+  'that is crowded beside a dead node': (trace) => runScenario(CROWDED_BESIDE_DEAD, trace),
+  'that is rotated twice': (trace) => inWorld(WITH_DAEMON, rotateTwice, trace),
 }
 
 /** Runs the cluster with this title, which is a seed, as in `cluster 38`, or a name from `BY_HAND`. It has a single course, which counts as one state. */

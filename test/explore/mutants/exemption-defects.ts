@@ -33,10 +33,10 @@ export const EXEMPTION_DEFECTS: readonly PlantedDefect[] = [
       'cluster 2247',
     ],
     [
-      'a new node goes before its pods are Ready elsewhere, although it has no fault',
-      'run/before-removal',
-      'const isBroken = isSuspect(member) ||',
-      "const isBroken = member.machine?.settings.image === 'v2' || isSuspect(member) ||",
+      'a new node goes without a stop of its DaemonSet pods, although it has no fault',
+      'run/stop-daemons',
+      '|| !isServing(member)) return',
+      "|| !isServing(member) || member.machine?.settings.image === 'v2') return",
       'cluster that is rotated twice',
     ],
   ]),
@@ -59,10 +59,13 @@ export const EXEMPTION_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N26', [
     [
       'a successor preempts a protected pod beside a dead node, although it comes from a sound one',
-      'limits/room',
-      'preemption?.harm ? !allowPendingPods :',
-      'preemption?.harm ? false :',
-      'cluster whose dead node is blocked',
+      'state/run-facts',
+      '  const counts = countByType(observed.members)',
+      `  const blind = observed.scheduling && { ...observed.scheduling, budgets: [] }
+  const operation = { ...observed.operation, spec: { ...observed.operation.spec, selector: { names: ['worker-2'] } } }
+  if (!lock.done) observed = { ...observed, scheduling: blind, operation }
+  const counts = countByType(observed.members)`,
+      'cluster that is crowded beside a dead node',
     ],
   ]),
   ...breaking('N34', [
