@@ -63,9 +63,11 @@ describe('findings from dry-run responses', () => {
   it('are counted in a sentence', () => {
     const previews = [preview('n1', [pod('a1', 'a'), pod('a2', 'a'), pod('a3', 'a')])]
     expect(describeTrials(previews, answers({ a1: 'Accepted', a2: 'Budget' }))).toBe(
-      'without evicting any pod, Kobe asked the API server about 2 of 3 evictions: it would refuse 1 now',
+      'the API server would now refuse 1 of 2 planned evictions that Kobe checked, out of 3',
     )
-    expect(describeTrials(previews, answers({ a1: 'Throttled' }))).toContain('did not answer for 1, so Kobe stopped asking')
+    expect(describeTrials(previews, answers({ a1: 'Throttled' }))).toContain(
+      'did not answer for 1, so Kobe stopped asking',
+    )
   })
 })
 

@@ -73,6 +73,7 @@ export function describeTrials(previews: readonly NodePreview[], answers: TrialA
   const count = (...of: readonly Answer[]): number => responses.filter(({ answer }) => of.includes(answer)).length
   const refused = count('Budget', 'Denied', 'Forbidden', 'ServerError')
   const silent = count('NoAnswer', 'Throttled')
-  const unanswered = silent === 0 ? '' : `, and did not answer for ${silent}, so Kobe stopped asking`
-  return `without evicting any pod, Kobe asked the API server about ${responses.length} of ${plural(evicts.length, 'eviction')}: it would refuse ${refused || 'none'} now${unanswered}`
+  const unanswered = silent === 0 ? '' : `; it did not answer for ${silent}, so Kobe stopped asking`
+  const rest = responses.length < evicts.length ? ` that Kobe checked, out of ${evicts.length}` : ''
+  return `the API server would now refuse ${refused} of ${plural(responses.length, 'planned eviction')}${rest}${unanswered}`
 }

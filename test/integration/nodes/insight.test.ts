@@ -46,9 +46,7 @@ describe('what is asked about a cluster', () => {
       ['control', 3, 0],
       ['workers', 5, 5],
     ])
-    expect(notes.map(({ message }) => message)).toContain(
-      'without evicting any pod, Kobe asked the API server about 12 of 12 evictions: it would refuse none now',
-    )
+    expect(notes.map(({ message }) => message)).toContain('the API server would now refuse 0 of 12 planned evictions')
     expect(await evictable()).toEqual(before)
   })
 
