@@ -95,7 +95,7 @@ function resultOf(facts: PoolFacts): Pick<UpgradeView, 'state' | 'message' | 're
 function progressOf({ by, proof }: PoolFacts): string {
   if (proof.triesGates) return `no member has passed the edited readiness gates yet, ${by.ready.length} ready`
   const outdated = by.ready.filter(({ drifted }) => drifted).length
-  return `${by.ready.length - outdated} new and ${outdated} old ready, ${by.creating.length} starting`
+  return `idle members: ${by.ready.length - outdated} new, ${outdated} old, ${by.creating.length} starting`
 }
 
 const numberOf = ({ history, observed }: PoolFacts, member: Member): number | undefined =>
