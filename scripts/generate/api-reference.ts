@@ -108,7 +108,9 @@ function routeSection(route: string, operation: Operation, homes: Homes): string
     `${code(route)} (${code(operationId)})${success === '200' ? '' : ` returns ${success}.`}`,
     ...(description === undefined ? [] : [description]),
     ...(rows.length === 0 ? [] : [table(['name', 'in', 'meaning'], rows)]),
-    ...[...byHome].map(([home, same]) => `As for ${home}: ${same.map(([name]) => name).join(', ')}.`),
+    ...[...byHome].map(
+      ([home, same]) => `It also takes these inputs of ${home}: ${same.map(([name]) => name).join(', ')}.`,
+    ),
   ]
 }
 

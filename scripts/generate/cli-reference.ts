@@ -135,7 +135,7 @@ function section(command: Command, homeOf: (option: OptionDefinition) => string 
     .filter(([home]) => home !== path)
     .map(([home, same]) => {
       const names = same.map(({ flags }) => `\`${/--[\w-]+/.exec(flags)?.[0] ?? flags}\``)
-      return `As for [\`${home}\`](${linkTo(home)}): ${names.join(', ')}.`
+      return `It also takes these options of [\`${home}\`](${linkTo(home)}): ${names.join(', ')}.`
     })
   const argumentItems = args
     .filter(({ name, description }) => description !== `name of the ${name}` && !COMMON_ARGUMENTS.includes(description))

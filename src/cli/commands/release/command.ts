@@ -5,7 +5,7 @@ import { cleanUp, filesOf, orphansAmong, warnOfStaleKubeconfig } from '../../lea
 
 export const releaseCommand = defineCommand({
   details: [
-    'kobe also removes the lease from its kubeconfig. If Kobe created that file and it is now empty, it is deleted.',
+    "kobe also removes the lease's context and credentials from the kubeconfig file to which it wrote them. If Kobe created that file and it is now empty, it is deleted.",
     'A lease that has ended or never existed is not an error, so a cleanup step can always run this command.',
     '',
     "With the verb `release` under `leases` in your AccessPolicy, the ID may be that of someone else's lease.",

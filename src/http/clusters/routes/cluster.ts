@@ -21,7 +21,8 @@ import { type ClusterParams, clusterRoute } from '../route-schema.ts'
 
 const GET_SCHEMA = clusterRoute('getCluster', {
   summary: 'Get a cluster and its nodes',
-  description: 'Nodes are read live. Fields whose source is unreachable are omitted.',
+  description:
+    'Nodes are read live. If Kobe cannot reach the cluster or its provider, it omits the fields that come from there.',
   response: { 200: ClusterDetail },
 })
 
