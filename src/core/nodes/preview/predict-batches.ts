@@ -93,7 +93,7 @@ export function trialNotes(facts: RunFacts, batches: readonly PredictedBatch[]):
       `these workloads move without a trial ${where}: ${someOf(withoutTrial.map(({ name }) => name))}`,
     untried.length > 0 && `${someOf(untried.map(({ name }) => name))} will probably not be tried ${where}`,
     tried.length > 0 &&
-      `Kobe will test ${which} workload that has to move by running one of its pods ${where}, probably by batch ${last} of ${batches.length}`,
+      `Kobe will test ${which} workload that has to move by running one of its pods ${where}, probably by batch ${last} of ${batches.length}${batches.length > 2 ? '; it may reorder the nodes for that' : ''}`,
   ].flatMap((message) => (message ? note(NodeReason.Baking, message) : []))
 }
 
