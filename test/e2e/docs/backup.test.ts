@@ -52,6 +52,9 @@ test.runIf(needs('kubectl'))(
 
     await kobe.cliOk('down')
     rmSync(join(kobe.stateDir, 'tls'), { recursive: true })
+    const refused = await kobe.cli('up', '--detach')
+    expect(refused).toMatchObject({ code: 6, stderr: expect.stringContaining('ca.crt is missing') })
+    await shellOk(kobe, /mkdir .*/.exec(refused.stderr)?.[0] ?? 'false')
     expect(await kobe.cli('up', '--detach')).toMatchObject({
       code: 0,
       stderr: expect.not.stringContaining('from a backup of'),

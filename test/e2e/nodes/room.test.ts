@@ -73,7 +73,7 @@ describe('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
     const taints = [{ key: 'cni.example.com/not-ready', effect: 'NoSchedule' }]
     const line = 'node rotate demo --image v2 --group workers --max-unavailable 1 --max-surge 0 --exit-on-freeze'
     const rotation = await timeOut(demo, line, 'it has the taint cni.example.com', await taintNextNode(demo, taints))
-    expect(rotation).toMatchObject({ code: 8, output: expect.stringContaining('it takes no pods') })
+    expect(rotation).toMatchObject({ code: 8, output: expect.stringContaining('its predecessor did not have') })
     expect(nodeNames(demo, 'worker')).toHaveLength(4)
     await giveUp()
     expect((await demo.cli('node rotate demo --image v1 --group workers')).code).toBe(0)

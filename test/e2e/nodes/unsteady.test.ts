@@ -73,7 +73,7 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     await expectEnd(late, 5, 'with 3 nodes to go', 'repeat your command line;')
 
     await closeBudget()
-    await expectEnd(tonight(), 9, 'Continuing the run', '--only-if is not asked again', 'the run has failed')
+    await expectEnd(tonight(), 9, 'Continuing the run', 'running --only-if for 4 nodes', 'the run has failed')
     const killed = tonight()
     await killed.says('draining')
     killed.child.kill('SIGKILL')
@@ -222,10 +222,9 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     await stopped.runsFor('worker-1')
     await world.lose('worker-1')
     world.release('worker-1')
-    const advice = ['bring worker-1 back', 'delete its Node and add --assume-done worker-1']
+    const advice = ['bring worker-1 back', '--resume --skip worker-1']
     expect(await expectEnd(stopped, 9, ...advice)).not.toMatch(/--no-reboots|repair\.unreadyWorkers/)
-    await world.client.delete(NODES, { name: 'worker-1' })
-    await expectEnd(world.maintain('--resume --assume-done worker-1 --node-timeout 2m'), 0)
+    await expectEnd(world.maintain('--resume --skip worker-1 --node-timeout 2m'), 0, 'Set aside: worker-1.')
     expect(world.ran()).toEqual(['worker-1', 'worker-2', 'worker-3'])
   })
 
