@@ -8,7 +8,7 @@ import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial
 import { optedInWorkloads, startsFirst } from '../../core/nodes/availability/start-first.ts'
 import { allWorkloads } from '../../core/nodes/availability/workloads.ts'
 import { heldFindings } from '../../core/nodes/batches/blocked-nodes.ts'
-import { workOf } from '../../core/nodes/batches/pick-batch.ts'
+import { queuedNodes, workOf } from '../../core/nodes/batches/pick-batch.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
 import { placementsOf } from '../../core/nodes/limits/room.ts'
 import type { ClusterNode } from '../../core/nodes/model.ts'
@@ -142,8 +142,7 @@ async function previewRun(
   const { scheduling } = facts.observed
   const { scale } = facts.lock
   const work = scale === undefined ? workOf(facts) : { queue: [], leftOut: [] }
-  const members =
-    scale === undefined ? work.queue.flatMap(({ candidates }) => candidates) : leavingMembers(facts, scale)
+  const members = scale === undefined ? queuedNodes(work) : leavingMembers(facts, scale)
   const batches =
     scale === undefined
       ? await runInSlices(deps.clock, predictBatches(facts, work))

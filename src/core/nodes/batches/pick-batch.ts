@@ -148,15 +148,15 @@ function untriedFirst(facts: RunFacts, members: readonly ClusterNode[]): readonl
   return members.toSorted((a, b) => isEarly(b) - isEarly(a) || scoreOf(b) - scoreOf(a))
 }
 
+export const queuedNodes = ({ queue }: Work): ClusterNode[] => queue.flatMap(({ candidates }) => candidates)
+
 /** Returns the workers outside the batch that will probably go next and whose drain is not blocked, in that order. */
 export function upcomingNodes(facts: RunFacts): ClusterNode[] {
   const blockage = blockageOf(facts)
   const blocked = undrainableNodes(facts)
-  const waiting = workOf(facts)
-    .queue.flatMap(({ candidates }) => candidates)
-    .filter(
-      (one) => isServing(one) && !facts.entries.has(one.name) && !blocked.has(one.name) && !isPostponed(facts, one),
-    )
+  const waiting = queuedNodes(workOf(facts)).filter(
+    (one) => isServing(one) && !facts.entries.has(one.name) && !blocked.has(one.name) && !isPostponed(facts, one),
+  )
   return untriedFirst(facts, waiting).toSorted((a, b) => blockage(a) - blockage(b))
 }
 

@@ -6,7 +6,7 @@
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
-import { workOf } from '../batches/pick-batch.ts'
+import { queuedNodes, workOf } from '../batches/pick-batch.ts'
 import { writtenOffNodes } from '../limits/set-aside.ts'
 import type { ClusterNode, NodeFacts, RotationLabel } from '../model.ts'
 import { type NodeAction, type NodeWrite, nodeFence, releaseNode } from '../state/action.ts'
@@ -81,7 +81,7 @@ export function forNodes(
  * `cordonAllOld` is set. It runs before each batch.
  */
 export function markOldNodes(facts: RunFacts): NodeAction[] {
-  const old = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
+  const old = new Set(queuedNodes(workOf(facts)))
   const { cordonAllOld } = facts.observed.operation.spec
   return forNodes(facts, (node, member) => {
     if (!old.has(member)) return unmark(facts, node, member)

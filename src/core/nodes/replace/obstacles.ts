@@ -5,10 +5,9 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
-import { workOf } from '../batches/pick-batch.ts'
+import { queuedNodes, workOf } from '../batches/pick-batch.ts'
 import type { ClusterNode } from '../model.ts'
 import type { ProviderObstacle } from '../provider-facts.ts'
-import { queuedNodes } from '../run/queued-nodes.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { hasMachine, type RunFacts } from '../state/run-facts.ts'

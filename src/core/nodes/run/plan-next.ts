@@ -21,7 +21,7 @@ import { openNodeChecks, returnedNodes } from '../availability/proof/watched-nod
 import { automaticProblem, unsettledDamage } from '../availability/records/damage.ts'
 import { beforeBatch } from '../availability/records/records.ts'
 import { pendingProblem, strandedProblem } from '../availability/recovery.ts'
-import { type BatchSelection, bootIdOf, pickBatch, type Work, workOf } from '../batches/pick-batch.ts'
+import { type BatchSelection, bootIdOf, pickBatch, queuedNodes, type Work, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import { failingCheck, isRepeat, signalProblems } from '../batches/signals.ts'
 import { windowFor } from '../batches/window.ts'
@@ -54,7 +54,6 @@ import {
 import { aboutNode, foreignCordonNotes, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { formerSettingsToStore } from './former-settings.ts'
 import { mustYield } from './interruptions.ts'
-import { queuedNodes } from './queued-nodes.ts'
 import { freezesOf, frozen, wait } from './wait.ts'
 
 /** The parts of planning between batches that differ among restarts, rotations and retirements. */

@@ -1,15 +1,12 @@
-/** Lists the nodes that an operation still has to change, and tells which of them can be drained. */
+/** Tells which of the nodes that an operation still has to change can be drained. */
 
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
-import { pickBatch, type Work, workOf } from '../batches/pick-batch.ts'
-import type { ClusterNode } from '../model.ts'
+import { pickBatch, queuedNodes, workOf } from '../batches/pick-batch.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isSuspect } from '../state/suspect.ts'
-
-export const queuedNodes = ({ queue }: Work): ClusterNode[] => queue.flatMap(({ candidates }) => candidates)
 
 /** Returns true if a node outside the batch could be drained. If `group` is given, only its nodes count. */
 export function couldOthersGo(facts: RunFacts, group?: string): boolean {
