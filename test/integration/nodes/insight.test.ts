@@ -66,7 +66,7 @@ describe('what is asked about a cluster', () => {
         nodes.flatMap(({ name, findings }) => findings.map((one) => ({ name, ...one }))),
       )
       const zero = found.filter(({ kind }) => kind === 'ZeroBudget')
-      const tried = notes.some(({ message }) => message.endsWith(`${db.items.length} would be refused now`))
+      const tried = notes.some(({ message }) => message.includes(`would now refuse ${db.items.length} of `))
       return (
         tried &&
         zero.length === db.items.length &&
