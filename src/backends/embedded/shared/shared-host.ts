@@ -43,15 +43,31 @@ export function createSharedRunner(options: SharedRunnerOptions): MemberRunner {
   }
   const host = createHostProcess({ ...options, onExit: onHostExit })
   const requests = createRequests({ ...options, client, host })
+  /** The members whose current launch was given to a process that was already running. */
+  const joined = new Set<string>()
+  /**
+   * Returns another process for a launch that the ended one never answered. A process exits after its last member, and
+   * a member that was given to it at that moment has not crashed. Each launch moves only once, so real crashes count.
+   */
+  const nextHost = async (
+    folder: MemberFolder,
+    { name, launch }: LaunchedRecord,
+  ): Promise<ProcessIdentity | undefined> => {
+    if (!joined.delete(name)) return undefined
+    const answer = (await folder.readReady(launch.id)) ?? (await folder.readFailure(launch.id))
+    return answer === undefined ? host.ensure() : undefined
+  }
   return {
     async start(folder, record) {
+      if ((await host.present()) === undefined) joined.delete(record.name)
+      else joined.add(record.name)
       const identity = await host.ensure()
       hosted.set(record.name, record.storage === 'memory')
       requests.send('/start', folder, record)
       return identity
     },
     async observe(folder, record) {
-      const identity = await livingHost(host, folder, record)
+      const identity = (await livingHost(host, folder, record)) ?? (await nextHost(folder, record))
       if (identity === undefined) return describeEnd(folder, record)
       hosted.set(record.name, record.storage === 'memory')
       host.watch(identity)
@@ -64,6 +80,7 @@ export function createSharedRunner(options: SharedRunnerOptions): MemberRunner {
       return { liveness: 'Starting' }
     },
     async stop(folder, record, force) {
+      joined.delete(record.name)
       const identity = await livingHost(host, folder, record)
       if (identity === undefined || requests.wasStopped(record)) {
         hosted.delete(record.name)

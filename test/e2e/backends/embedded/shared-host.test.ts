@@ -94,6 +94,21 @@ test('when the process dies, members with a file come back on their ports and th
   expect((await processOf('a')).pid).not.toBe(before.pid)
 })
 
+test('a member that is given to a process which is about to end starts in the next, and has not crashed', async () => {
+  await untilState('Running', shared('a'))
+  const ending = await processOf('a')
+  // The paused process cannot begin to start the second member.
+  process.kill(ending.pid, 'SIGSTOP')
+  await launcher.ensure(shared('b'))
+  await signalProcess(ending, 'SIGKILL')
+  await untilEnded(ending)
+  expect(await launcher.ensure(shared('b'))).toMatchObject({
+    state: 'Provisioning',
+    message: 'its process is starting',
+  })
+  await untilState('Running', shared('b'))
+})
+
 test('the process outlives the launcher, and the next one finds it and adds members to it', async () => {
   await untilState('Running', shared('a'))
   const before = await processOf('a')
