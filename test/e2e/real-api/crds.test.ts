@@ -72,6 +72,8 @@ describe.runIf(needs('kubectl', 'kubernetes'))(`CRDs on a real API server`, () =
 
   it('accepts every example under strict validation', async () => {
     const examples = join(ROOT, 'examples')
+    // The example of a CronJob asks for this file, which has its namespace.
+    await kubectl('apply', '--validate=strict', '-f', join(ROOT, 'deploy/rbac/maintain.yaml'))
     const applied = await raw(['apply', '--validate=strict', '-f', examples])
     expect(applied).toMatchObject({ code: 0, stderr: '' })
     expect(await raw(['diff', '-f', examples])).toMatchObject({ code: 0 })
