@@ -59,7 +59,10 @@ async function createRepository(files: Record<string, string>, inGate = Object.k
   const lint = `{ lint: ['biome', 'lint', 'src/linted.ts'] }`
   write('scripts/tests/checks.ts', `export const QUICK_CHECKS = ${lint}, GATE_CHECKS = {}, DECLARATIONS_CHECK = {}`)
   const gate = JSON.stringify(inGate.map((name) => `test/${name}.test.ts`))
-  write('scripts/tests/gate.ts', `export const SLOW_GATE_FILES = ${gate}, LEFT_TO_THE_GATE = []`)
+  write(
+    'scripts/tests/gate.ts',
+    `export const SLOW_GATE_FILES = ${gate}, LEFT_TO_THE_GATE = [], LEFT_TO_THE_FULL_RUN = []`,
+  )
   const counter = (name: string) => join(dir, '.cache', name.replaceAll('/', '-'))
   for (const [name, tests] of Object.entries(files))
     write(
