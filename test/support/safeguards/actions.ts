@@ -15,16 +15,13 @@ function stateOf({ metadata: { labels, annotations = {} }, spec }: Stored): stri
   return marks.filter(Boolean).join(', ') || 'free'
 }
 
-/** Returns a list that grows while the cell runs. */
-export function recordActions(cell: Cell): readonly string[] {
-  const actions: string[] = []
-  cell.onEviction((pod) => actions.push(`a pod of ${appOf(pod)} is evicted from ${steady(pod.spec.nodeName)}`))
-  cell.onDown((name) => actions.push(`${steady(name)} goes down`))
+export function recordActions(cell: Cell): void {
+  cell.onEviction((pod) => cell.note(`a pod of ${appOf(pod)} is evicted from ${steady(pod.spec.nodeName)}`))
+  cell.onDown((name) => cell.note(`${steady(name)} goes down`))
   cell.api.listeners.push(({ type, object, old }) => {
     if (object.kind !== 'Node') return
     const name = steady(object.metadata.name)
-    if (type !== 'MODIFIED') actions.push(`${name} is ${type.toLowerCase()}`)
-    else if (stateOf(object) !== stateOf(old)) actions.push(`${name} is ${stateOf(object)}`)
+    if (type !== 'MODIFIED') cell.note(`${name} is ${type.toLowerCase()}`)
+    else if (stateOf(object) !== stateOf(old)) cell.note(`${name} is ${stateOf(object)}`)
   })
-  return actions
 }

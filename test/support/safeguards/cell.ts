@@ -50,6 +50,8 @@ export class Cell {
   /** The workers that were restarted, upgraded, terminated or called deletable, in that order of time. */
   readonly wentDown: string[] = []
   readonly harms: string[] = []
+  /** What has happened to nodes, pods and machines, in order. */
+  readonly actions: string[] = []
   /** Every message of the operation so far. */
   readonly messages = new Set<string>()
   readonly warnings = new Set<string>()
@@ -81,6 +83,10 @@ export class Cell {
 
   say(text: string): void {
     this.#trace?.(`${String(Math.round(this.clock.monotonic() / 1000)).padStart(6)}s ${text}`)
+  }
+
+  note(action: string): void {
+    this.actions.push(action)
   }
 
   harm(sentence: string): void {

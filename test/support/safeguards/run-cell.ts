@@ -69,12 +69,12 @@ export function runCell(hazard: Hazard, way: Way, trace?: Trace): Promise<CellRe
       await install(cell, hazard)
       await hazard.begin?.(cell)
       const judge = new Judge(cell, hazard.apps, hazard.expects(traits))
-      const actions = recordActions(cell)
+      recordActions(cell)
       const ending = await way.run(world, cell, hazard)
       return {
         ...judge.judge(ending),
         result: `${ending.phase}: ${ending.message}`,
-        actions: [...actions, ending.phase],
+        actions: [...cell.actions, ending.phase],
       }
     },
     trace,

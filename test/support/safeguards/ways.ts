@@ -154,7 +154,7 @@ const byCommandLine =
     return ending
   }
 
-const reboot: Command = async (cell, node) => {
+export const reboot: Command = async (cell, node) => {
   for (const state of ['Stopping', 'Starting'] as const) {
     cell.request(node, state)
     await cell.clock.after(STEP_MS)
