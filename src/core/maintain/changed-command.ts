@@ -17,7 +17,15 @@ export const nodesWithOtherCommand = ({ commands, options }: RunRecord): string[
 export const nodesLeftWithOtherCommand = (record: RunRecord): string[] =>
   nodesWithOtherCommand(record).filter((name) => !record.commands.get(name)?.retry)
 
-/** Returns the record in which those nodes are due again. A suspect node is left for a person to decide about. */
+/** Returns the other finished nodes that have had the same command as one of the suspect nodes, with the same arguments. */
+export function nodesWithSameCommand({ commands }: RunRecord, suspects: readonly string[]): string[] {
+  const digests = suspects.map((name) => commands.get(name)?.digest)
+  return [...commands].flatMap(([name, one]) =>
+    isFinished(one) && !suspects.includes(name) && digests.includes(one.digest) ? name : [],
+  )
+}
+
+/** Returns the record in which the nodes with other arguments are due again. A suspect node is left for a person to decide about. */
 export function withChangedCommand(record: RunRecord, nodes: readonly Node[]): RunRecord {
   const suspects = new Set(suspectsOfRun(nodes))
   const present = new Set(nodes.map(({ metadata }) => metadata.name))

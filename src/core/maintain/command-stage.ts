@@ -19,6 +19,8 @@ import {
   type CommandRecord,
   failureOf,
   isFinished,
+  isOfPresentPart,
+  isProven,
   isSetAside,
   isSkipped,
   isWrittenOff,
@@ -186,7 +188,11 @@ function ownStage(record: RunRecord, node: Node, circumstances: Circumstances, n
   if (whySetAside(record, name) !== undefined)
     return { state: 'Running', command: { stage: 'Due', keepsCordon: command !== undefined && !isFinished(command) } }
   if (command !== undefined && !command.retry)
-    return stageWithoutNode(command, circumstances.isDeleted) ?? stageAfterStart(record, command, node, now)
+    return withOrigin(
+      record,
+      command,
+      stageWithoutNode(command, circumstances.isDeleted) ?? stageAfterStart(record, command, node, now),
+    )
   return {
     state: 'Running',
     command: omitUndefined({
@@ -198,6 +204,13 @@ function ownStage(record: RunRecord, node: Node, circumstances: Circumstances, n
       hasStrayReboot: hasStrayReboot(record, node),
     }),
   }
+}
+
+/** Adds which command the node has had, and in which part of the run. */
+function withOrigin(record: RunRecord, command: CommandRecord, stage: Stage): Stage {
+  const ofEarlierPart = isProven(record, command) ? 'Proven' : 'Unproven'
+  const earlier = isOfPresentPart(record, command) ? undefined : ofEarlierPart
+  return { ...stage, command: omitUndefined<CommandFacts>({ ...stage.command, earlier, digest: command.digest }) }
 }
 
 /**

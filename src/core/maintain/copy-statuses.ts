@@ -24,6 +24,7 @@ export function withStatuses(record: RunRecord, { cluster, operation }: Statuses
   // While an operation runs, its lock has these records, so they are copied only when it has ended.
   const kept = lock === undefined ? runMemoryOf(record.cluster?.operation ?? record.lastBatch ?? {}) : {}
   const lastBatch = group === undefined ? undefined : { group, ...kept }
-  const wasProven = record.wasProven || lock?.proven || undefined
-  return omitUndefined<RunRecord>({ ...withVerdicts(record, lock), cluster, operation, lastBatch, wasProven })
+  // Until the present part has changed a node, its trial tests the nodes of the earlier parts.
+  const provenParts = lock?.proven ? (record.resumes ?? 0) + (lock.changed ? 1 : 0) : record.provenParts
+  return omitUndefined<RunRecord>({ ...withVerdicts(record, lock), cluster, operation, lastBatch, provenParts })
 }

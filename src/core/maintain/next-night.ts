@@ -28,7 +28,7 @@ export function stuckNodes(record: RunRecord, plan: RolloutPlan): ReadonlySet<st
  * proves its change anew.
  */
 export function startedAnew(record: RunRecord, start: Pick<RunRecord, 'id' | 'startedAt' | 'options'>): RunRecord {
-  const { selection, systems, cluster, operation, lastBatch } = record
+  const { selection, systems, cluster, operation, lastBatch, resumes } = record
   // A digest is salted with the ID of its run, so it would never match again.
   const commands = [...record.commands].flatMap(([name, { digest: _spent, ...command }]): [string, CommandRecord][] =>
     isFinished(command) || isWrittenOff(command) ? [] : [[name, command]],
@@ -42,6 +42,7 @@ export function startedAnew(record: RunRecord, start: Pick<RunRecord, 'id' | 'st
     cluster,
     operation: operation?.finishedAt === undefined ? operation : undefined,
     lastBatch,
+    resumes,
   })
   return withFailures(next, failuresOf(record))
 }

@@ -64,6 +64,7 @@ export function withStartedCommand(
       bootId: currentBootId(node),
       system: known < 0 ? systems.length : known,
       ...(record.options.commandDigest !== undefined && { digest: record.options.commandDigest }),
+      ...(record.resumes !== undefined && { part: record.resumes }),
     }),
     systems: known < 0 ? [...systems, systemOf(node)] : systems,
     boots: record.boots ?? record.nodes?.map((one) => bootOf(nodes.get(one))),

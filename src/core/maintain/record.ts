@@ -103,6 +103,8 @@ export interface CommandRecord {
   readonly system?: number
   /** The run's `commandDigest` when the command started. */
   readonly digest?: string
+  /** The run's `resumes` when the command started. */
+  readonly part?: number
   readonly endedAt?: string
   readonly outcome?: CommandOutcome
   /** The command is to run again. */
@@ -202,8 +204,10 @@ export interface RunRecord {
    * its resume ends no machine while one of them is down again.
    */
   readonly lastBatch?: { readonly group: string } & RunMemory
-  /** Set once a moved pod has passed its soak on a node that this run has changed. */
-  readonly wasProven?: true
+  /** How often the run has been resumed, which is also the number of its present part. The first part has the number 0. */
+  readonly resumes?: number
+  /** The parts with a lower number have been proven: a moved pod has passed its soak on a node that one of them, or a later part, has changed. */
+  readonly provenParts?: number
 }
 
 export const verbOf = ({ options }: RunRecord): 'maintain' | 'retire' => (options.retirement ? 'retire' : 'maintain')
@@ -224,6 +228,16 @@ export function oldPoolOf({ options, selection: { selector } }: RunRecord): Capa
 }
 
 export const isFinished = (command: CommandRecord | undefined): boolean => command?.finalBootId !== undefined
+
+export const isProven = ({ provenParts = 0 }: RunRecord, { part = 0 }: CommandRecord): boolean => part < provenParts
+
+/** Whether the command has run in the present part. Only then does its node say anything about the present command. */
+export const isOfPresentPart = ({ resumes = 0 }: RunRecord, { part = 0, outcome }: CommandRecord): boolean =>
+  part === resumes && outcome !== 'Assumed'
+
+/** Returns the finished nodes on which no moved pod has proven the change. */
+export const unprovenNodes = (record: RunRecord): string[] =>
+  [...record.commands].flatMap(([name, command]) => (isFinished(command) && !isProven(record, command) ? name : []))
 
 /** Whether the run goes on without a node that has vanished. */
 export const isWrittenOff = ({ vanished }: CommandRecord): boolean =>

@@ -47,13 +47,13 @@ const withPresentBootId = (command: CommandRecord, node: Node | undefined): Comm
 function resumedCommand(
   stored: CommandRecord,
   node: Node | undefined,
-  asked: { isAssumed: boolean; isRetried: boolean; options: RunOptions },
+  asked: { isAssumed: boolean; isRetried: boolean; options: RunOptions; part: number },
   now: number,
 ): CommandRecord {
   const command = withoutVerdicts(stored)
   const { startedAt, bootId, system, retirement } = command
   const assumed = { startedAt, bootId, system, retirement, endedAt: formatTimestamp(now), outcome: 'Assumed' } as const
-  if (asked.isAssumed) return withRetirementEnd(omitUndefined<CommandRecord>(assumed))
+  if (asked.isAssumed) return withRetirementEnd(omitUndefined<CommandRecord>({ ...assumed, part: asked.part }))
   if (isFinished(stored)) return withPresentBootId(stored, node)
   if (hasFailed(command) || asked.isRetried || isNewMachine(stored, node)) return { ...command, retry: true }
   return node && isRebootOverdue(asked.options, command, node, now) ? { ...command, unknown: true } : command
@@ -75,6 +75,7 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
     ...(skip.length > 0 && { skip: skip.filter((name) => !named.includes(name)) }),
   }
   const present = nodesByName(nodes)
+  const resumes = (record.resumes ?? 0) + 1
   const resumed = (name: string, stored: CommandRecord): CommandRecord => {
     const node = present.get(name)
     const decision = { isAssumed: asked.assumeDone.includes(name), isRetried: asked.retry.includes(name) }
@@ -84,7 +85,7 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
       (stored.vanished || decision.isAssumed || isSetAside({ ...record, options }, name))
     )
       return { ...withoutVerdicts(stored), vanished: 'Accepted' }
-    return resumedCommand(stored, node, { ...decision, options }, now)
+    return resumedCommand(stored, node, { ...decision, options, part: resumes }, now)
   }
   // Whether the node's entry is dropped, so that the node is processed again from the start. An unfinished command
   // keeps its entry even if the Node is gone, because the command may still register the Node again.
@@ -103,6 +104,7 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
     options,
     commands: new Map([...commands, ...switchedOff]),
     boots: undefined,
+    resumes,
     earlierGaps: earlierGaps(record),
   }
   return withNextTurns(next, present, named)
@@ -139,11 +141,20 @@ export const nodesInProgress = (record: RunRecord): ReadonlySet<string> =>
     ].filter((name) => isChosen(record, name) && !isSetAside(record, name)),
   )
 
+/**
+ * Returns the nodes that have had their command, or else one node that is due. The other nodes stay cordoned and go in
+ * the next batches, because the script may have been edited since, and has to be tried on one node again.
+ */
+function withOneNewCommand(entries: readonly BatchNode[]): BatchNode[] {
+  const commanded = entries.filter(({ stopRequestedAt }) => stopRequestedAt !== undefined)
+  return commanded.length > 0 ? commanded : entries.slice(0, 1)
+}
+
 /** Returns the batch with which a resumed run starts: the nodes that were in progress, with a new deadline. */
 function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: string): Batch | undefined {
   const { batch } = record.cluster?.operation ?? {}
   const names = nodesInProgress(record)
-  const entries = nodes.flatMap((node): BatchNode[] => {
+  const inProgress = nodes.flatMap((node): BatchNode[] => {
     const { name } = node.metadata
     const command = record.commands.get(name)
     if (!names.has(name) || isFinished(command)) return []
@@ -157,6 +168,7 @@ function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: stri
       },
     ]
   })
+  const entries = record.options.retirement ? inProgress : withOneNewCommand(inProgress)
   if (entries.length === 0 || record.lastBatch === undefined) return undefined
   const clocks = { startedAt, drainStartedAt: undefined, successorsReadyAt: undefined, awaitsNodeSince: undefined }
   return omitUndefined<Batch>({ ...batch, ...clocks, group: record.lastBatch.group, nodes: entries })
@@ -202,7 +214,8 @@ export function resumedStatus(
   const startedAt = formatTimestamp(now)
   const batch = resumedBatch(record, nodes, startedAt)
   const { daemons } = record.lastBatch ?? {}
-  const inBatch = daemons?.nodes.filter((one) => batch?.nodes.some((entry) => entry.name === one.name)) ?? []
+  const inProgress = nodesInProgress(record)
+  const unfinished = daemons?.nodes.filter(({ name }) => inProgress.has(name) && !isFinished(record.commands.get(name)))
   const test = interruptedTest(record, nodes)
   const killed = record.cluster?.operation
   const operation = omitUndefined<OperationLock>({
@@ -211,7 +224,7 @@ export function resumedStatus(
     entered: 'Updating',
     startedAt,
     wanted: NODE_GROUPS.map((group) => ({ name: group.name, settings: {} })),
-    daemons: daemons && { ...daemons, nodes: inBatch },
+    daemons: daemons && { ...daemons, nodes: unfinished ?? [] },
     ...earlierMoves(record, batch !== undefined),
     // The run may resume with a different command, so the change has to be proven harmless again.
     ...(killed && after(killed, 'Wait', 'Failure', 'Proof', 'Targets', 'Attempt')),

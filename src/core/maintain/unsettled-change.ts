@@ -7,7 +7,7 @@ import type { WatchedNode } from '../../api/v1alpha1/proof-status.ts'
 import type { NodeFacts } from '../nodes/model.ts'
 import { newBarriersOf } from '../nodes/state/in-service.ts'
 import { lostResources } from '../nodes/state/offer.ts'
-import { isFinished, type RunRecord, wayOfRun } from './record.ts'
+import { isFinished, isProven, type RunRecord, unprovenNodes, wayOfRun } from './record.ts'
 
 export const watchedBy = ({ cluster }: RunRecord): readonly WatchedNode[] =>
   cluster?.operation?.watched ?? cluster?.unverifiedNodes ?? []
@@ -15,14 +15,11 @@ export const watchedBy = ({ cluster }: RunRecord): readonly WatchedNode[] =>
 /** Whether the node has a new taint, or offers less than before, since a command of `kobe node maintain` that is not verified. */
 export function isClosedByRun(record: RunRecord, node: NodeFacts): boolean {
   const { overrides = {} } = record.options
-  if (
-    wayOfRun(record.options) !== 'Maintain' ||
-    overrides.allowPendingPods ||
-    !node.ready ||
-    !record.commands.has(node.name)
+  const command = record.commands.get(node.name)
+  if (wayOfRun(record.options) !== 'Maintain' || overrides.allowPendingPods || !node.ready || !command) return false
+  const before = watchedBy(record).find(
+    ({ name, verified }) => name === node.name && !(verified && isProven(record, command)),
   )
-    return false
-  const before = watchedBy(record).find(({ name, verified }) => name === node.name && !(verified && record.wasProven))
   if (before === undefined) return false
   return (
     newBarriersOf(before.taints, node, overrides).length + lostResources(before.offer, node.offer, overrides).length > 0
@@ -38,14 +35,10 @@ export const hasOpenFailures = ({ cluster }: RunRecord): boolean =>
  * After a proof, failing pods say little about their nodes.
  */
 export function accusedNodes(record: RunRecord): string[] {
-  const { options, commands, wasProven, cluster: { operation, damage = [] } = {} } = record
+  const { options, commands, cluster: { operation, damage = [] } = {} } = record
   if (wayOfRun(options) !== 'Maintain') return []
-  const ofPods = [
-    ...((operation?.failingSince && operation.changed) || []),
-    ...damage.flatMap(({ failingOn = [] }) => failingOn),
-  ]
-  const finished = [...(wasProven ? [] : ofPods), ...damage.flatMap(({ nodes = [] }) => nodes)].filter((name) =>
-    isFinished(commands.get(name)),
-  )
-  return [...new Set([...finished, ...(operation?.failingDaemons ?? []).map(({ name }) => name)])]
+  const failingOn = damage.flatMap((one) => one.failingOn ?? [])
+  const ofPods = unprovenNodes(record).filter((name) => operation?.failingSince || failingOn.includes(name))
+  const ofDaemons = damage.flatMap(({ nodes = [] }) => nodes).filter((name) => isFinished(commands.get(name)))
+  return [...new Set([...ofPods, ...ofDaemons, ...(operation?.failingDaemons ?? []).map(({ name }) => name)])]
 }

@@ -40,6 +40,13 @@ export interface CommandFacts {
   readonly isRetried?: boolean
   /** The node was finished with other arguments, and gets its second turn after the nodes that have had none. */
   readonly goesLast?: boolean
+  /**
+   * Set if the node has had its command in an earlier part of the run, so that it says nothing about the present command.
+   * The value says whether a moved pod has proven that earlier change.
+   */
+  readonly earlier?: 'Proven' | 'Unproven'
+  /** A digest of the command that the node has had, with its arguments. */
+  readonly digest?: string
   /** The node was in progress when the run stopped. */
   readonly isResumed?: boolean
   /** The reason why the command must not run for this node, if there is one. */

@@ -8,7 +8,7 @@ import { failuresOf, withFailures } from '../../core/maintain/failures.ts'
 import { isRecent } from '../../core/maintain/last-turn.ts'
 import { retakenNodes, startedAnew, stuckNodes } from '../../core/maintain/next-night.ts'
 import { isSuspectOfRun, nodesByName } from '../../core/maintain/node-changes.ts'
-import { type Failure, isFinished, isSkipped, type RunRecord } from '../../core/maintain/record.ts'
+import { type Failure, isFinished, isSkipped, type RunRecord, unprovenNodes } from '../../core/maintain/record.ts'
 import { interruptedTest } from '../../core/maintain/resume.ts'
 import { hasOpenFailures, isClosedByRun } from '../../core/maintain/unsettled-change.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
@@ -79,7 +79,7 @@ async function chooseAgain(choosing: Choosing, anew: RunRecord, stuck: ReadonlyS
   const isUnsettled =
     hasOpenFailures(before) ||
     nodes.some((node) => finished.has(node.metadata.name) && isClosedByRun(before, idleFacts(node))) ||
-    (finished.size > 0 && !before.wasProven && chosen.some((name) => !finished.has(name) && !stuck.has(name)))
+    (unprovenNodes(before).length > 0 && chosen.some((name) => !finished.has(name) && !stuck.has(name)))
   const isRenewed = isDue && !isUnsettled
   store.record = isRenewed
     ? { ...store.record, retaken: retakenNodes(before, chosen, stuck) }

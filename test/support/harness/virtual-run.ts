@@ -44,6 +44,8 @@ export interface VirtualRun {
   readonly onlyIf?: (node: string) => number
   /** Chooses the nodes of a retirement. */
   readonly selector?: NodeSelector
+  /** The run is cancelled as soon as this returns true. */
+  readonly isCancelledWhen?: () => boolean
   /** The process is killed as soon as this returns true for the operation's status. */
   readonly diesWhen?: (status: Stored) => boolean
 }
@@ -155,6 +157,7 @@ export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
   const status = (): Stored => runner.operation?.status ?? {}
   while (!runner.isOver && !run.diesWhen?.(status())) {
     if (clock.now() > deadline) throw new Error(`the run does not end: ${status().message}`)
+    if (run.isCancelledWhen?.() && !runner.operation?.spec.cancel) await runner.cancel()
     await Promise.all([
       runner.poll().catch((err: unknown) => log.error({ err }, 'a poll failed')),
       clock.advance(STEP_MS),

@@ -106,7 +106,16 @@ export interface Hazard {
   begin?(cell: Cell): void | Promise<void>
   /** The operator or the command is killed once, as soon as this returns true, and is then started again. */
   isKilledWhen?(cell: Cell): boolean
+  /** Only `kobe node maintain` has parts whose scripts may differ, so such a hazard runs under no other way. */
+  readonly parts?: Parts
   expects(way: Traits): Expectation
+}
+
+interface Parts {
+  readonly isScheduled?: true
+  /** A part is cancelled once this returns true for the commands that it has started, and the run is then resumed. */
+  ends(commands: number, part: number): boolean
+  beforeResume(cell: Cell, part: number): void
 }
 
 /** The worker that goes first in a widened hazard, because most ways begin with a single node. */

@@ -5,6 +5,7 @@ import { BAD_CHANGES } from './bad-changes.ts'
 import { deployment, type Hazard } from './hazard.ts'
 import { HIDDEN_CHANGES } from './hidden-changes.ts'
 import { INTERRUPTIONS } from './interruptions.ts'
+import { LATER_PARTS } from './later-parts.ts'
 import { LOAD_BALANCERS } from './load-balancers.ts'
 import { MACHINES } from './machines.ts'
 import { PLACEMENT } from './placement.ts'
@@ -25,6 +26,7 @@ export const HAZARDS = {
   ...LOAD_BALANCERS,
   ...AUTOSCALERS,
   ...WINDOWS,
+  ...LATER_PARTS,
 } as const satisfies Readonly<Record<string, Hazard>>
 
 export type HazardName = keyof typeof HAZARDS

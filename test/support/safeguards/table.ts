@@ -55,6 +55,7 @@ export function declareTable(
   const verdicts = new Map<HazardName, Map<WayName, Verdict>>()
   for (const [row, hazard] of hazards.entries())
     for (const way of ways.filter((_way, column) => hasDiagonal(row + column))) {
+      if ('parts' in HAZARDS[hazard] && way !== 'maintain') continue
       const title = `${hazard} under ${way}, ${width}`
       test(title, async () => {
         trace?.(`\n${title}`)

@@ -118,6 +118,22 @@ const byOperator =
 
 type Command = (cell: Cell, node: string) => Promise<void>
 
+async function inParts(world: MessyWorld, cell: Cell, parts: NonNullable<Hazard['parts']>, run: VirtualRun) {
+  for (let part = 0; ; part += 1) {
+    const before = cell.wentDown.length
+    const ending = await runVirtually(world, {
+      ...run,
+      ...(parts.isScheduled && {
+        options: { ...run.options, scheduled: true },
+        onlyIf: (node: string) => Number(cell.wentDown.includes(node)),
+      }),
+      isCancelledWhen: () => parts.ends(cell.wentDown.length - before, part),
+    })
+    if (ending.phase !== 'Cancelled') return ending
+    parts.beforeResume(cell, part + 1)
+  }
+}
+
 const byCommandLine =
   (command: Command | undefined, retirement?: RunOptions['retirement']): Way['run'] =>
   async (world, cell, hazard) => {
@@ -146,7 +162,7 @@ const byCommandLine =
         return clock.now() > deadline || isKilled()
       },
     }
-    const first = await runVirtually(world, run)
+    const first = hazard.parts ? await inParts(world, cell, hazard.parts, run) : await runVirtually(world, run)
     const ending = first.isKilled && clock.now() <= deadline ? await runVirtually(world, run) : first
     cell.say(`${ending.phase}: ${ending.message}`)
     const isDeletable = (name: string): boolean => cell.node(name)?.metadata.annotations['kobe.kunobi.ninja/retired']

@@ -20,6 +20,7 @@ import type { DaemonSet } from '../../placement/model.ts'
 import { isRolledBack } from '../limits/repair.ts'
 import { writtenOffNodes } from '../limits/set-aside.ts'
 import type { ClusterNode } from '../model.ts'
+import { isDue, isResumed } from '../state/command.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { createdAt, failureOf, isFlapping, isStarting, isUnready, lacksNode } from './pod-health.ts'
@@ -80,12 +81,15 @@ export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): O
   const nodes = members.filter(isServing).map(({ name, node }) => {
     // A suspect node has to get back the DaemonSets that it had before the change that broke it.
     const { beforeChange } = node ?? {}
+    // So does a node whose first command has failed.
+    const former = node?.keepsCordon ? daemons?.nodes.find((one) => one.name === name) : undefined
     const pods = podsOn(facts, name).filter((pod) => belongsToNode(pod) && (beforeChange || isReadyPod(facts, pod)))
     for (const set of awaited) if (podsOfSet(pods, set).length > 0) sets.add(set.metadata.uid)
     const isSteady = (pod: TrimmedPod): boolean => isReadyPod(facts, pod) && !isFlapping(pod, facts.now)
     const unready = absentDaemons(facts, name, awaited, isSteady)
       .map(({ metadata }) => metadata.uid)
       .filter((uid) => beforeChange === undefined || beforeChange.unreadyDaemons?.includes(uid))
+      .filter((uid) => former === undefined || former.unready?.includes(uid))
     const lastStart = pods.flatMap(startsOf).sort().at(-1)
     return omitUndefined<DaemonNode>({ name, lastStart, unready: unready.length === 0 ? undefined : unready })
   })
@@ -184,13 +188,19 @@ export const daemonsLostOn = (facts: RunFacts, node: DaemonNode): LostDaemon[] =
     node,
   }))
 
+/** Returns true if the node was in progress when its run stopped, and the resumed run has not taken it again yet. */
+function awaitsTurn({ byName, entries }: RunFacts, name: string): boolean {
+  const member = byName.get(name)
+  return member !== undefined && isResumed(member) && isDue(member) && !entries.has(name)
+}
+
 /**
  * Returns the DaemonSets that are not Ready again on the recorded nodes that `concerns` selects. A rotation records its
  * old nodes only to know what the new ones have to run.
  */
 export const lostDaemons = (facts: RunFacts, concerns: (node: string) => boolean): LostDaemon[] =>
   ((!facts.profile.launchesMachines && facts.lock.daemons?.nodes) || [])
-    .filter(({ name }) => concerns(name))
+    .filter(({ name }) => concerns(name) && !awaitsTurn(facts, name))
     .flatMap((record) => daemonsLostOn(facts, record))
 
 export function problemOfDaemons(facts: RunFacts, lost: readonly LostDaemon[]): Problem | undefined {

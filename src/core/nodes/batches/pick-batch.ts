@@ -24,7 +24,7 @@ import { isDead } from '../limits/repair.ts'
 import { usableWorkers } from '../limits/set-aside.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
-import { isResumed, isRetried } from '../state/command.ts'
+import { isOfEarlierPart, isResumed, isRetried } from '../state/command.ts'
 import { surgeRoom } from '../state/ledger.ts'
 import { named } from '../state/problem.ts'
 import { completedRestart } from '../state/restart.ts'
@@ -280,6 +280,7 @@ const lacksCanary = (facts: RunFacts, group: NodeGroup): boolean =>
     (member) =>
       isServing(member) &&
       !differs(facts, member) &&
+      !isOfEarlierPart(member) &&
       (!facts.profile.recordsRestarts || completedRestart(facts, member)),
   )
 

@@ -75,11 +75,15 @@ function hasServiceSuffered(facts: RunFacts): boolean {
   return !facts.lock.serviceProven || !hasPassedSoak(facts, 0) || (isRecent && shortWorkloads(facts).length > 0)
 }
 
+/** Returns true once a node has the present change. The count of finished nodes includes those from before a resume. */
+export const hasFinishedNode = ({ profile, lock }: RunFacts): boolean =>
+  profile.fate === 'Returns' ? lock.changed !== undefined : Boolean(lock.done)
+
 /** What keeps any node from beginning, beside the preflight checks. The keys are shown to the user. */
 const CLOSES_WINDOW: Readonly<Record<string, (facts: RunFacts) => boolean>> = {
   'a node has failed': ({ batch, lock }) =>
     (lock.freeze ?? lock.suspicion ?? batch?.nodes.find(({ failed }) => failed)) !== undefined,
-  'the first node goes alone': ({ lock, spec }) => !lock.done && spec.pace.canary !== 'Off',
+  'the first node goes alone': (facts) => !hasFinishedNode(facts) && facts.spec.pace.canary !== 'Off',
   'no moved pod has proven the change yet': (facts) =>
     hasTrials(facts) && (!facts.lock.proven || isTrialOverdue(facts)),
   'an evicted pod has no node': (facts) =>

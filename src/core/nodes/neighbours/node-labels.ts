@@ -6,10 +6,13 @@
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
+import { lacksProof } from '../availability/proof/proof.ts'
+import { hasTrials, provingNodes, trialScores } from '../availability/proof/untried.ts'
 import { queuedNodes, workOf } from '../batches/pick-batch.ts'
 import { writtenOffNodes } from '../limits/set-aside.ts'
 import type { ClusterNode, NodeFacts, RotationLabel } from '../model.ts'
 import { type NodeAction, type NodeWrite, nodeFence, releaseNode } from '../state/action.ts'
+import { isOfEarlierPart } from '../state/command.ts'
 import { carryOver } from '../state/inheritance.ts'
 import { notInService, replacementRecordOf } from '../state/ledger.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
@@ -52,10 +55,18 @@ export function taintWaitingNodes(facts: RunFacts, members: readonly ClusterNode
   const waiting = new Set(members)
   return forNodes(facts, (node, member) => {
     // A pod that tolerates every cordon would otherwise prefer a dead node that is set aside.
-    if (!waiting.has(member) && !writtenOffNodes(facts).has(member.name)) return untaintNode(node)
+    const isAvoided = waiting.has(member) || writtenOffNodes(facts).has(member.name) || divertsTrial(facts, member)
+    if (!isAvoided) return untaintNode(node)
     return member.type === 'worker' && !hasRotationTaint(node) ? taintNode(node, true) : undefined
   })
 }
+
+/** Returns true for a node of an earlier part of the run, on which a pod that is due for a trial would prove nothing. */
+const divertsTrial = (facts: RunFacts, member: ClusterNode): boolean =>
+  isOfEarlierPart(member) &&
+  hasTrials(facts) &&
+  !provingNodes(facts).has(member.name) &&
+  (lacksProof(facts) || trialScores(facts).size > 0)
 
 /** Returns the writes that taint the named nodes and untaint all others, so that evicted pods avoid exactly these nodes. */
 export const taintOnly = (facts: RunFacts, names: ReadonlySet<string>): NodeAction[] =>

@@ -9,7 +9,7 @@ import { automaticProblem, damageProblem } from '../availability/records/damage.
 import { type BatchSelection, pickBatch, placesIn, queuedNodes, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import type { Stage } from '../batches/stages.ts'
-import { needsBatches, placeHolders, whyWindowIsClosed } from '../batches/window.ts'
+import { hasFinishedNode, needsBatches, placeHolders, whyWindowIsClosed } from '../batches/window.ts'
 import type { ClusterNode } from '../model.ts'
 import { markOldNodes, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
@@ -63,7 +63,7 @@ const queueForFreePlaces = memoize((facts: RunFacts): Stage[] => {
 /** Returns why a free place stays empty, once the nodes in progress can do nothing more about that. */
 export function idlePlaces({ facts, batch, views }: Pass): Problem | undefined {
   const isWindingUp =
-    batch.window && facts.lock.done && views.every(({ beforeStop, entry }) => !beforeStop && !entry.failed)
+    batch.window && hasFinishedNode(facts) && views.every(({ beforeStop, entry }) => !beforeStop && !entry.failed)
   if (!isWindingUp || isCancelled(facts.observed) || queueForFreePlaces(facts).length === 0) return undefined
   const cause = freezesOf(facts).length > 0 ? 'the cluster is frozen' : whyWindowIsClosed(facts)
   const message = `no further node begins beside ${named(batch.nodes)}, because ${cause}`

@@ -9,6 +9,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import { withChanged } from '../availability/proof/soak-record.ts'
 import { notRestartedAfter } from '../limits/not-restarted.ts'
+import { isOfEarlierPart } from '../state/command.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import { hookNamespaces } from '../state/hooks.ts'
 import type { Ledger } from '../state/ledger.ts'
@@ -111,7 +112,7 @@ function remaining(batch: Batch, kept: readonly StepView[]): Batch {
 function withProgress(facts: RunFacts, left: readonly StepView[]): OperationLock {
   const { lock, profile } = facts
   const done = left.filter((view) => view.done && !view.entry.surplus)
-  const changed = done.flatMap(({ member }) => member?.node?.name ?? [])
+  const changed = done.flatMap(({ member }) => (isOfEarlierPart(member) ? [] : (member?.node?.name ?? [])))
   const gone = left.filter((view) => view.gone)
   const withoutNode = profile.recordsRestarts ? done.filter(({ member }) => member?.node === undefined) : []
   const append = (names: string[] | undefined, more: readonly StepView[]) =>

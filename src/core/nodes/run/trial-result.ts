@@ -13,17 +13,17 @@ import { titled } from '../availability/records/interruptions.ts'
 import { findWorkload } from '../availability/workloads.ts'
 import { hasDisrupted } from '../limits/repair.ts'
 import { activeChecks, isFailing, resultOfCheck } from '../state/checks.ts'
+import { isLeftUnproven, isOfEarlierPart } from '../state/command.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { blamedNodes } from '../state/suspect.ts'
 
 export function missingProof(facts: RunFacts, { phase }: Outcome): string | undefined {
-  const { profile, lock } = facts
+  const { profile, lock, observed } = facts
   // Staying nodes have no change of their own, so they need a proof only if pods had to move.
-  const needsProof = { Returns: lock.changed, Replaced: hasDisrupted(facts), Removed: lock.evicted }[profile.fate]
-  // A resumed run may have another command, so what its earlier parts have moved does not count.
-  const isResumed =
-    profile.driver === 'CommandLine' && profile.fate === 'Returns' && (lock.done ?? 0) > (lock.changed?.length ?? 0)
+  const hasChanged = lock.changed ?? observed.members.some(isLeftUnproven)
+  const needsProof = { Returns: hasChanged, Replaced: hasDisrupted(facts), Removed: lock.evicted }[profile.fate]
+  const isResumed = lock.changed !== undefined && observed.members.some(isOfEarlierPart)
   const where = isResumed ? 'node that was changed since the run was resumed' : profile.words.target
   return phase === 'Succeeded' && needsProof && lacksProof(facts)
     ? `Not proven: no pod that Kobe moved has run on a ${where}`
@@ -53,10 +53,13 @@ export function untestedFailures(facts: RunFacts, { reason, message }: Outcome):
 /** Returns a sentence that counts the nodes which have the same change as the suspect ones, and may have the same fault. */
 export function sameChange(facts: RunFacts): string[] {
   const blamed = facts.profile.fate === 'Removed' ? [] : blamedNodes(facts.lock)
-  const { lock, profile } = facts
-  const others = [...targetNodes(facts)].filter((name) => !blamed.includes(name) && facts.byName.has(name))
+  const { lock, profile, byName } = facts
+  const digestOf = (name: string): string | undefined => byName.get(name)?.machine?.command?.digest
+  const targets = [...targetNodes(facts)].filter((name) => !blamed.includes(name) && byName.has(name))
+  const others = targets.filter((name) => blamed.some((one) => digestOf(one) === digestOf(name)))
   // The list of changed nodes keeps only the latest, so the count of finished nodes is used if it is larger.
-  const count = Math.max(others.length, profile.fate === 'Returns' ? (lock.done ?? 0) - blamed.length : 0)
+  const finished = profile.fate === 'Returns' ? (lock.done ?? 0) - blamed.length - (targets.length - others.length) : 0
+  const count = Math.max(others.length, finished)
   return blamed.length === 0 || count === 0
     ? []
     : [`${plural(count, 'other node has', 'other nodes have')} the same change: ${named(others)}`]

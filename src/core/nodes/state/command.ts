@@ -80,3 +80,10 @@ export const isRetried = ({ machine }: ClusterNode): boolean => machine?.command
 
 /** Returns true if the node was in progress when the run stopped, so that the resumed run begins with it. */
 export const isResumed = ({ machine }: ClusterNode): boolean => machine?.command?.isResumed === true
+
+/** Returns true if the node has had its command before the run was resumed, or is only assumed to have had it. */
+export const isOfEarlierPart = (member: ClusterNode | undefined): boolean =>
+  member?.machine?.command?.earlier !== undefined
+
+export const isLeftUnproven = (member: ClusterNode | undefined): boolean =>
+  member?.machine?.command?.earlier === 'Unproven'

@@ -3,6 +3,7 @@
 import { CONFIG_MAPS } from '../../../../api/builtin/core.ts'
 import type { Node } from '../../../../api/builtin/node.ts'
 import { deletePlaceholders } from '../../../../controllers/node-operation/placeholders.ts'
+import { nodesWithSameCommand } from '../../../../core/maintain/changed-command.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun, suspectsOfRun } from '../../../../core/maintain/node-changes.ts'
 import type { RunEnd } from '../../../../core/maintain/plan-run-end.ts'
@@ -70,8 +71,7 @@ function leftoversOf(
   const unverified = (record ? watchedBy(record) : [])
     .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)) && !suspects.includes(name))
     .map(({ name }) => name)
-  const changed = [...((suspects.length > 0 && record?.commands) || [])].filter(([, command]) => isFinished(command))
-  const sameChange = changed.map(([name]) => name).filter((name) => !suspects.includes(name))
+  const sameChange = record ? nodesWithSameCommand(record, suspects) : []
   return { ...ofPods, unverified, ...(broken.length > 0 && { broken }), ...(sameChange.length > 0 && { sameChange }) }
 }
 

@@ -2,6 +2,7 @@
 
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
+import { nodesWithSameCommand } from '../../../../core/maintain/changed-command.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
 import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
 import { flagOf } from '../../../define-command.ts'
@@ -33,12 +34,10 @@ export interface WayOut {
  * Returns how to run a corrected command on the suspect nodes, or on all changed nodes if nothing speaks for those.
  * Kobe stores neither the command nor the checks, so the command line repeats them. The run remembers its other options.
  */
-export function wayOut(
-  request: MaintainRequest,
-  { commands, operation }: RunRecord,
-  suspects: readonly string[],
-): WayOut {
-  const others = [...commands].flatMap(([name, one]) => (isFinished(one) && !suspects.includes(name) ? name : []))
+export function wayOut(request: MaintainRequest, record: RunRecord, suspects: readonly string[]): WayOut {
+  const { commands, operation } = record
+  const finished = [...commands].flatMap(([name, one]) => (isFinished(one) ? name : []))
+  const others = suspects.length === 0 ? finished : nodesWithSameCommand(record, suspects)
   const checks = request.checks.flatMap((check) => [optionOf(check), asOptionValue(check.command)])
   const retriesAll = suspects.length === 0 || (others.length > 0 && operation?.result?.isChangeInDoubt === true)
   const retries = [...suspects.flatMap((name) => ['--retry', name]), ...(retriesAll ? ['--retry-changed'] : [])]

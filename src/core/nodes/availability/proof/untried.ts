@@ -13,6 +13,7 @@ import { toleratesCordon } from '../../../drain/pod.ts'
 import { servicesOf } from '../../../drain/services.ts'
 import type { SchedulingFacts } from '../../../placement/model.ts'
 import { successorFits } from '../../../placement/successor-fits.ts'
+import { isLeftUnproven } from '../../state/command.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { arrivedAt } from '../pod-health.ts'
 import {
@@ -31,12 +32,16 @@ import { checksTargets, isNewOnItsNode, testedTargets } from './targets.ts'
 
 /**
  * Returns the nodes on which a Ready pod proves the change. Nodes that an earlier, failed operation changed count only
- * until this one has changed a node itself, because its change may be a different one. The machines that an earlier
- * rotation launched keep counting, because they are targets only if they have this rotation's image and settings.
+ * until this one has changed a node itself, because its change may be a different one. Among those, the nodes that
+ * have passed a trial say nothing about the others. The machines that an earlier rotation launched keep counting,
+ * because they are targets only if they have this rotation's image and settings.
  */
 export const provingNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
   const { changed, suspicion } = facts.lock
-  if (changed === undefined) return testedTargets(facts)
+  if (changed === undefined) {
+    const unproven = [...testedTargets(facts)].filter((name) => isLeftUnproven(facts.byName.get(name)))
+    return unproven.length > 0 ? new Set(unproven) : testedTargets(facts)
+  }
   const launched = facts.profile.launchesMachines ? [...testedTargets(facts)] : []
   return new Set([...changed, ...launched.filter((name) => !suspicion?.nodes.includes(name))])
 })
