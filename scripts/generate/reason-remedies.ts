@@ -42,11 +42,12 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
   NoData:
     "Restore Kobe's access to the cluster or the provider. See [the details](../guides/runbook-rollout-stopped.md#the-operation-does-not-end).",
   SkippedByName: 'To take the node after all, resume with `--retry NODE`, or start a new run.',
+  BeingRemoved: 'Do nothing if the node goes. If the autoscaler keeps it, start a new run.',
   NeededByRun: 'Maintain the node from another machine, or through another API server.',
   SetAside: 'Repair the nodes, and [resume the run](node-maintain.md#going-on-without-a-node).',
   CommandFailed: 'Read its output, check the node, and [resume the run](node-maintain.md#resuming-and-aborting).',
   LateReboot:
-    'If your command reboots every node, resume with `--reboots`. Otherwise resume with a longer `--settle-time`, and with `--settle-every-node` if you had turned that off. See [the details](node-maintain.md#when-a-node-is-back).',
+    'If your command reboots every node, resume with `--reboots`. Otherwise resume with a longer `--settle-time`, and with `--settle-every-node` if you had turned that off. Add `--retry NODE` or `--assume-done NODE` for the node. See [the details](node-maintain.md#when-a-node-is-back).',
   StrayReboot:
     'Check whether your command reached the wrong machine, or whether something else reboots nodes. Then resume the run.',
   NoReplacement:

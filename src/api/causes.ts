@@ -141,7 +141,7 @@ const REMEDIES: Readonly<Record<string, Advice>> = {
   NodeLacksResources: 'check the driver and the device plugin on that node',
   NodeSilent: REPAIR_NODES,
   NodeUnreachable:
-    'bring the node back, or delete its Node, because no resume goes on while it is down; if the command reboots nodes late, add --reboots or raise --settle-time',
+    'bring the node back, or delete its Node; if the command reboots nodes late, add --reboots or raise --settle-time',
   NodeWriteRefused: 'let Kobe change that Node, or exempt it from the admission rule',
   PreflightFailed: REPAIR_NODES,
   BudgetSpent: REPAIR_NODES,

@@ -199,6 +199,8 @@ export const NodeReason = {
   SetAside: 'SetAside',
   /** A run leaves the node out, because Kobe runs on it, or reaches the API server only through it. */
   NeededByRun: 'NeededByRun',
+  /** A run leaves the node out, because an autoscaler is removing it, and no other node has had the command yet. */
+  BeingRemoved: 'BeingRemoved',
   /** A node rebooted after `kobe node maintain` had finished with it. */
   LateReboot: 'LateReboot',
   /** A node became NotReady after `kobe node maintain` had finished with it, and has not reported a new boot ID. As a warning: the evicted pods of a NotReady node may still run. */

@@ -147,6 +147,7 @@ export interface OptionValues {
   readonly reboots?: boolean
   readonly receipt?: string
   readonly recoveryTimeout?: string
+  readonly recreates?: boolean
   readonly remove?: readonly string[]
   readonly replace?: boolean
   readonly report?: string

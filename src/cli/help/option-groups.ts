@@ -12,7 +12,7 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
   'Which nodes': /^(group|node|zone|label|older-than|skip|only-if|if-.*)$/,
   Pace: /^(max-unavailable|max-surge|cordon-all-old|settle-.*|soak|until|load-balancer-delay|(ask|command|node|drain)-timeout)$/,
   'After a failure':
-    /^(resume|max-failed|retry|assume-done|abort|restart-id|no-reboots|keep-on-failure|report-dir|diagnostics)$/,
+    /^(resume|max-failed|retry|assume-done|abort|restart-id|no-reboots|no-recreates|keep-on-failure|report-dir|diagnostics)$/,
   'Setting a safety rule aside':
     /^(force|force-drain-after|accept-damage|ignore-locks|discard-volume|allow-.*|skip-.*)$/,
   Waiting: /^(no-wait|timeout|wait-.*|exit-on-freeze|fail-on-left-out)$/,

@@ -14,7 +14,7 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CommandFacts, ListedMachine } from '../nodes/provider-facts.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { currentBootId, hasStrayReboot, idOf, isChosen, isNamesake } from './node-changes.ts'
+import { currentBootId, hasStrayReboot, idOf, isChosen, isNamesake, isRecreated, RECREATED } from './node-changes.ts'
 import {
   type CommandRecord,
   failureOf,
@@ -40,8 +40,11 @@ const REBOOT_START_MS = 300_000
  * confirm it later. That does not apply to `kobe node retire`, where no reboot follows and cloud CLIs use the same exit
  * code for their own errors.
  */
-export const hasSucceeded = ({ outcome, retry, unknown, retirement }: CommandRecord): boolean =>
-  !retry && !unknown && (outcome === 0 || outcome === 'Assumed' || (outcome === CONNECTION_LOST && !retirement))
+export const hasSucceeded = ({ outcome, retry, unknown, failure, retirement }: CommandRecord): boolean =>
+  !retry &&
+  !unknown &&
+  !failure &&
+  (outcome === 0 || outcome === 'Assumed' || (outcome === CONNECTION_LOST && !retirement))
 
 /**
  * Returns true if the command may still be running on the node. That includes a command that timed out or was
@@ -50,7 +53,8 @@ export const hasSucceeded = ({ outcome, retry, unknown, retirement }: CommandRec
 export const mayStillRun = ({ outcome, retry, unknown }: CommandRecord): boolean =>
   !retry && (unknown === true || outcome === undefined || outcome === 'TimedOut' || outcome === 'Interrupted')
 
-export function describeOutcome({ outcome, startedAt, unknown }: CommandRecord): string {
+export function describeOutcome({ outcome, startedAt, unknown, failure }: CommandRecord): string {
+  if (failure !== undefined) return failure
   if (unknown)
     return `its command exited with ${outcome} and no reboot followed, so the outcome is unknown: the login may have failed`
   if (outcome === undefined) return `its command started at ${startedAt}, and the outcome is unknown`
@@ -241,6 +245,7 @@ function stageAfterStart(record: RunRecord, command: CommandRecord, node: Node, 
     activity,
     command: { stage, span, keepsCordon: true },
   })
+  if (outcome !== undefined && isRecreated(record.options, command, node)) return held('Failed', RECREATED)
   if (alive) {
     const finalBootId = record.options.reboots ? undefined : command.finalBootId
     return {
@@ -254,9 +259,20 @@ function stageAfterStart(record: RunRecord, command: CommandRecord, node: Node, 
     }
   }
   if (outcome === undefined) return held('Running', 'its command is running')
+  return held(...afterOutcome(record, command, node, now))
+}
+
+function afterOutcome(
+  record: RunRecord,
+  command: CommandRecord,
+  node: Node,
+  now: number,
+): ['Waiting' | 'Failed', string] {
   if (hasSucceeded(command))
-    return held('Waiting', awaitedReboot(record, command, node, now) ?? 'its kubelet has not renewed its Lease yet')
-  return held('Failed', describeOutcome(command))
+    return ['Waiting', awaitedReboot(record, command, node, now) ?? 'its kubelet has not renewed its Lease yet']
+  // The command may have failed only because its machine was being terminated.
+  if (command.isBeingRemoved) return ['Waiting', `${describeOutcome(command)}, and an autoscaler is removing it`]
+  return ['Failed', describeOutcome(command)]
 }
 
 /**

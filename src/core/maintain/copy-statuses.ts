@@ -3,7 +3,7 @@
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { runMemoryOf } from '../nodes/state/lifetimes.ts'
 import { sameStatus } from '../status-equality.ts'
-import { withVerdicts } from './failures.ts'
+import { withVerdicts, withWithdrawnSuccesses } from './failures.ts'
 import type { RunRecord } from './record.ts'
 
 type Statuses = { readonly [Key in 'cluster' | 'operation']: RunRecord[Key] | undefined }
@@ -26,5 +26,7 @@ export function withStatuses(record: RunRecord, { cluster, operation }: Statuses
   const lastBatch = group === undefined ? undefined : { group, ...kept }
   // Until the present part has changed a node, its trial tests the nodes of the earlier parts.
   const provenParts = lock?.proven ? (record.resumes ?? 0) + (lock.changed ? 1 : 0) : record.provenParts
-  return omitUndefined<RunRecord>({ ...withVerdicts(record, lock), cluster, operation, lastBatch, provenParts })
+  return withWithdrawnSuccesses(
+    omitUndefined<RunRecord>({ ...withVerdicts(record, lock), cluster, operation, lastBatch, provenParts }),
+  )
 }

@@ -7,7 +7,7 @@ import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { hasSucceeded, mayStillRun } from './command-stage.ts'
 import { currentBootId } from './node-changes.ts'
-import { type Failure, failureOf, isSetAside, type RunRecord, withCommand } from './record.ts'
+import { type Failure, failureOf, isFinished, isSetAside, type RunRecord, withCommand } from './record.ts'
 
 export const failuresOf = (record: RunRecord): [string, Failure][] =>
   Object.keys(record.failures ?? {}).flatMap((name) => {
@@ -90,11 +90,28 @@ export function setAsideNodes(record: RunRecord): { node: string; why: string }[
   return [...causes].map(([node, why]) => ({ node, why }))
 }
 
-/** Returns the nodes that have failed in their last turn. One that only gave way to another node's failure is left out. */
+/** Returns the nodes that have failed in their last turn, or after it. */
 export const failedTurns = ({ operation }: RunRecord): { node: string; why: string }[] =>
   (operation?.nodes ?? [])
-    .filter(({ step, cause }) => step === 'Failed' && cause?.reason !== NodeReason.BatchFailed)
+    .filter(({ step }) => step === 'Failed')
     .map(({ name, message = '' }) => ({ node: name, why: message }))
+
+/**
+ * Returns the record in which a finished node that has stopped the ended operation is no longer finished. A suspect
+ * node stays finished, because it gets no further command until a person has decided about it.
+ */
+export function withWithdrawnSuccesses(record: RunRecord): RunRecord {
+  const { suspects = [] } = record.operation?.result ?? {}
+  let next = record
+  for (const { node, why } of record.cluster?.operation ? [] : failedTurns(record)) {
+    const command = record.commands.get(node)
+    if (!command || !isFinished(command) || command.retirement || suspects.includes(node)) continue
+    const { finalBootId: _withdrawn, alive: _notAnyMore, ...unfinished } = command
+    next = withCommand(next, node, { ...unfinished, failure: why })
+    next = withFailures(next, [...failuresOf(next), [node, { why, hasBegun: true, turn: 'First' }]])
+  }
+  return next
+}
 
 /** Returns the nodes that keep the run from finishing until a person has looked at them. */
 export function nodesNeedingALook(record: RunRecord): { node: string; why: string }[] {

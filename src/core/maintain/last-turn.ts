@@ -28,7 +28,7 @@ export interface LastTurn {
   readonly outcome: (typeof OUTCOMES)[number]
   /** Why the turn has failed, or why the node is suspect. */
   readonly cause?: string
-  /** When a turn succeeded last. A suspect node has none, so that it counts as overdue. */
+  /** When a turn succeeded last. A suspect node has none, and nor has one whose success this run has withdrawn, so that it counts as overdue. */
   readonly succeededAt?: string
   /** The run's entry for a finished node. It is kept here so that the run's record does not grow. */
   readonly command?: CommandRecord
@@ -103,13 +103,16 @@ function nextTurn(
 ): LastTurn {
   const time = formatTimestamp(span.to)
   const part = record.parts?.findLast(({ startedAt }) => momentOf(startedAt, 0) <= span.to)
+  const isWithdrawn = before?.run === record.id && before.outcome === 'Succeeded'
   return omitUndefined<LastTurn>({
     time,
     seconds: Math.max(0, Math.round((span.to - span.from) / 1000)),
     run: record.id,
     user: part?.user ?? 'an unknown user',
     reason: record.options.reason,
-    succeededAt: { Succeeded: time, Failed: before?.succeededAt, Suspect: undefined }[ending.outcome],
+    succeededAt: { Succeeded: time, Failed: isWithdrawn ? undefined : before?.succeededAt, Suspect: undefined }[
+      ending.outcome
+    ],
     ...ending,
   })
 }

@@ -9,11 +9,13 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { fnv1a32 } from '../../base/fnv.ts'
 import { memoize } from '../../base/memoize.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
+import { isBeingRemoved } from '../nodes/state/in-service.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { suspicionOf } from '../nodes/state/suspect.ts'
 import { sameStatus } from '../status-equality.ts'
-import type { CommandRecord, RunRecord, System } from './record.ts'
+import type { CommandRecord, RunOptions, RunRecord, System } from './record.ts'
 import { finishedCount, isFinished, unfinishedCommands, withCommand } from './record.ts'
 
 export const currentBootId = (node: Node): string => node.status?.nodeInfo?.bootID ?? ''
@@ -29,6 +31,36 @@ export const idOf = ({ metadata }: Node): number => fnv1a32(metadata.uid)
  */
 export const isSubjectOf = (command: CommandRecord, node: Node): boolean =>
   (command.retirement?.id ?? (isFinished(command) ? command.nodeId : undefined) ?? idOf(node)) === idOf(node)
+
+/**
+ * Whether another Node has taken the name during the turn. With `--recreates`, that is expected until the node is back.
+ * GKE and AKS rebuild a node that stays down, and the new one lacks whatever the command has done.
+ */
+export const isRecreated = ({ recreates }: RunOptions, command: CommandRecord, node: Node): boolean =>
+  !command.retirement &&
+  !isFinished(command) &&
+  (command.nodeId ?? idOf(node)) !== idOf(node) &&
+  (!recreates || command.alive === true)
+
+export const RECREATED =
+  'its Node has registered anew, so it may have been rebuilt without the change (if the command does that, add --recreates)'
+
+/** Records what others have done to the nodes in progress: a platform may have rebuilt one, and an autoscaler may be removing one. */
+export function withForeignChanges(record: RunRecord, nodes: ReadonlyMap<string, Node>): RunRecord {
+  let next = record
+  for (const [name, command] of unfinishedCommands(record)) {
+    const node = nodes.get(name)
+    if (node === undefined || command.retry) continue
+    const isRebuilt = command.outcome !== undefined && isRecreated(record.options, command, node)
+    const changed = omitUndefined<CommandRecord>({
+      ...command,
+      ...(isRebuilt && { failure: RECREATED, alive: undefined }),
+      isBeingRemoved: isBeingRemoved(node.spec) || undefined,
+    })
+    if (!sameStatus(command, changed)) next = withCommand(next, name, changed)
+  }
+  return next
+}
 
 /** Whether the node has joined under the name of one that `kobe node maintain` had finished. */
 export function isNamesake({ commands }: RunRecord, node: Node): boolean {
@@ -62,6 +94,8 @@ export function withStartedCommand(
     ...withCommand(record, name, {
       startedAt,
       bootId: currentBootId(node),
+      nodeId: idOf(node),
+      ...(isBeingRemoved(node.spec) && { isBeingRemoved: true }),
       system: known < 0 ? systems.length : known,
       ...(record.options.commandDigest !== undefined && { digest: record.options.commandDigest }),
       ...(record.resumes !== undefined && { part: record.resumes }),
@@ -117,12 +151,19 @@ export function withVanishedNodes(record: RunRecord, exists: (name: string) => b
   const patienceMs = reboots ? (parseDuration(nodeTimeout) ?? 0) : REGISTRATION_MS
   let next = record
   for (const [name, command] of unfinishedCommands(record)) {
-    if (command.vanished || exists(name) || now < momentOf(command.endedAt, now) + patienceMs) continue
-    const isSuspicious =
-      finishedCount(next) === 0 || [...next.commands.values()].some((one) => one.vanished === 'Tolerated')
-    next = withCommand(next, name, { ...command, vanished: isSuspicious ? 'Stops' : 'Tolerated' })
+    const isOverdue =
+      now >= momentOf(command.endedAt, Number.POSITIVE_INFINITY) + (command.isBeingRemoved ? 0 : patienceMs)
+    if (!command.vanished && !exists(name) && isOverdue)
+      next = withCommand(next, name, { ...command, vanished: verdictOnVanished(next, command) })
   }
   return next
+}
+
+function verdictOnVanished(record: RunRecord, command: CommandRecord): NonNullable<CommandRecord['vanished']> {
+  if (command.isBeingRemoved) return 'Accepted'
+  const isSuspicious =
+    finishedCount(record) === 0 || [...record.commands.values()].some((one) => one.vanished === 'Tolerated')
+  return isSuspicious ? 'Stops' : 'Tolerated'
 }
 
 /** Whether the node has rebooted since its command started. */

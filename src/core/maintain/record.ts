@@ -38,6 +38,8 @@ export interface RunOptions {
   readonly nodeTimeout: string
   readonly settleTime: string
   readonly reboots: boolean
+  /** Whether the command makes its Node register anew. Otherwise such a node may have been rebuilt from its old image. */
+  readonly recreates?: boolean
   /** Only false has an effect: every node waits for `settleTime` by default. */
   readonly settleEveryNode?: boolean
   readonly soak?: string
@@ -118,9 +120,13 @@ export interface CommandRecord {
    * `Stops` ends the run. Resuming the run changes the value to `Accepted` if the Node is still missing.
    */
   readonly vanished?: 'Tolerated' | 'Stops' | 'Accepted'
+  /** Why the turn has failed although the command may have succeeded: the Node registered anew, or went down after its turn. */
+  readonly failure?: string
+  /** Set once an autoscaler has begun to remove the node during its turn. The command is then not blamed if the node goes. */
+  readonly isBeingRemoved?: true
   /** The boot ID with which the node was returned to service, or was retired. */
   readonly finalBootId?: string
-  /** A digest of the UID with which the node came back from its command, and later was returned to service. */
+  /** A digest of the Node's UID when the command started, when the node came back, and when it was returned to service. */
   readonly nodeId?: number
   readonly retirement?: RetiredNode
 }

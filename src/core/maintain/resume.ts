@@ -11,7 +11,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { after } from '../nodes/state/lifetimes.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
 import { failuresOf, withFailures, withNextTurns } from './failures.ts'
-import { currentBootId, idOf, isChosen, isSubjectOf, nodesByName, suspectsOfRun } from './node-changes.ts'
+import { currentBootId, isChosen, isRecreated, isSubjectOf, nodesByName, suspectsOfRun } from './node-changes.ts'
 import {
   type CommandRecord,
   finishedCount,
@@ -36,7 +36,6 @@ const withoutVerdicts = ({
   alive: _alive,
   unknown: _unknown,
   vanished: _vanished,
-  nodeId: _nodeId,
   ...command
 }: CommandRecord): CommandRecord => command
 
@@ -55,7 +54,8 @@ function resumedCommand(
   const assumed = { startedAt, bootId, system, retirement, endedAt: formatTimestamp(now), outcome: 'Assumed' } as const
   if (asked.isAssumed) return withRetirementEnd(omitUndefined<CommandRecord>({ ...assumed, part: asked.part }))
   if (isFinished(stored)) return withPresentBootId(stored, node)
-  if (hasFailed(command) || asked.isRetried || isNewMachine(stored, node)) return { ...command, retry: true }
+  const isRebuilt = node !== undefined && !mayStillRun(command) && isRecreated(asked.options, stored, node)
+  if (hasFailed(command) || asked.isRetried || isRebuilt) return { ...command, retry: true }
   return node && isRebootOverdue(asked.options, command, node, now) ? { ...command, unknown: true } : command
 }
 
@@ -82,7 +82,11 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
     if (
       node === undefined &&
       !stored.retirement &&
-      (stored.vanished || decision.isAssumed || isSetAside({ ...record, options }, name))
+      (stored.vanished ||
+        stored.failure ||
+        stored.isBeingRemoved ||
+        decision.isAssumed ||
+        isSetAside({ ...record, options }, name))
     )
       return { ...withoutVerdicts(stored), vanished: 'Accepted' }
     return resumedCommand(stored, node, { ...decision, options, part: resumes }, now)
@@ -117,10 +121,6 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
 const needsAnotherTurn = (stored: CommandRecord, node: Node | undefined, { retirement }: RunOptions): boolean =>
   !isFinished(stored) ||
   (node !== undefined && (retirement?.hasCommand === true || (!node.spec?.unschedulable && hasReadyCondition(node))))
-
-/** Whether the node had come back from its command, and another one has since taken its name. */
-const isNewMachine = ({ alive, nodeId }: CommandRecord, node: Node | undefined): boolean =>
-  alive === true && node !== undefined && (nodeId ?? idOf(node)) !== idOf(node)
 
 const hasFailed = (command: CommandRecord): boolean => !mayStillRun(command) && !hasSucceeded(command)
 

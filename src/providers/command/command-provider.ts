@@ -12,6 +12,7 @@ import {
   idOf,
   isSubjectOf,
   nodesByName,
+  withForeignChanges,
   withStartedCommand,
   withVanishedNodes,
 } from '../../core/maintain/node-changes.ts'
@@ -182,10 +183,11 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     started.set(name, node)
     store.record = withStartedCommand(store.record, node, nodesOf(api), timestamp())
     store.record = withStartedRetirement(store.record, node, api.nodes.list())
-    const command = store.record.commands.get(name)
     const saved = store.save()
-    const end = (outcome: CommandOutcome): void =>
+    const end = (outcome: CommandOutcome): void => {
+      const command = store.record.commands.get(name)
       set(name, command && withRetirementEnd({ ...command, outcome, endedAt: timestamp() }))
+    }
     const ended = saved.then(
       () => runAndRecord(options, node, end),
       () => set(name, before),
@@ -232,6 +234,7 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
         return
       }
       const present = nodesByName(nodes.list())
+      store.record = withForeignChanges(store.record, present)
       store.record = withVanishedNodes(store.record, (name) => present.has(name), clock.now())
       const poll = async ([name, command]: [string, CommandRecord]): Promise<void> => {
         const node = present.get(name)

@@ -12,6 +12,7 @@
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { compareNaturally } from '../../../base/compare-naturally.ts'
 import { plural } from '../../../base/plural.ts'
 import { isPostponed } from '../availability/long-jobs.ts'
@@ -24,7 +25,7 @@ import { isDead } from '../limits/repair.ts'
 import { usableWorkers } from '../limits/set-aside.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
-import { isOfEarlierPart, isResumed, isRetried } from '../state/command.ts'
+import { isDue, isOfEarlierPart, isResumed, isRetried } from '../state/command.ts'
 import { surgeRoom } from '../state/ledger.ts'
 import { named } from '../state/problem.ts'
 import { completedRestart } from '../state/restart.ts'
@@ -38,7 +39,7 @@ import {
   unansweredFailures,
   undrainableNodes,
 } from './blocked-nodes.ts'
-import { inStages, type Stage } from './stages.ts'
+import { inStages, mayNeedNoTurn, type Stage } from './stages.ts'
 import { fitToJoin, oneVolumeEach, safeTogether } from './together.ts'
 import { byLabel, orderValue } from './user-order.ts'
 import { placeHolders } from './window.ts'
@@ -80,7 +81,19 @@ export function workOf(facts: RunFacts): Work {
     leftOut.push(...undecidedRestarts(facts, group.name))
     if (candidates.length > 0) queue.push({ group, candidates: inOrder(candidates) })
   }
-  return { queue: inStages(facts, queue), leftOut: [...leftOut, ...notRestarted(facts)] }
+  const unfit = unfitToGoFirst(facts, queue)
+  return {
+    queue: unfit.length > 0 ? [] : inStages(facts, queue),
+    leftOut: [...leftOut, ...unfit, ...notRestarted(facts)],
+  }
+}
+
+/** Returns all nodes of the queue if an autoscaler is removing each, and one of them would be the first to get a command. */
+function unfitToGoFirst(facts: RunFacts, queue: readonly Stage[]): LeftOut[] {
+  const isUnfit = (one: ClusterNode): boolean => isDue(one) && mayNeedNoTurn(facts, one)
+  if (facts.lock.changed !== undefined || !queue.every(({ candidates }) => candidates.every(isUnfit))) return []
+  const message = 'an autoscaler is removing it, so it cannot be the node on which the command is tried'
+  return queuedNodes({ queue, leftOut: [] }).map(({ name }) => ({ name, reason: NodeReason.BeingRemoved, message }))
 }
 
 const inOrder = (candidates: readonly ClusterNode[]): ClusterNode[] =>

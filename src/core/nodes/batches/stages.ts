@@ -4,7 +4,7 @@
  * Except in an upgrade, nodes that are down go first, whatever their group. Each group is split by the service tiers in
  * `order`. Nodes with long-running jobs follow the other groups of their type. A rotation also alternates between
  * zones, and ends with the operator's own node. A restart ends with the workers that are not Ready, if
- * `repair.unreadyWorkers` lets the others proceed without them.
+ * `repair.unreadyWorkers` lets the others proceed without them, and then with those that an autoscaler is removing.
  */
 
 import type { NodeGroup } from '../../../api/v1alpha1/node-group.ts'
@@ -12,6 +12,7 @@ import { isPostponed } from '../availability/long-jobs.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { isDead } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
+import { isBeingRemoved } from '../state/in-service.ts'
 import { notInService } from '../state/ledger.ts'
 import { isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
 
@@ -33,7 +34,7 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
   const stages = groups.flatMap(({ group, candidates }, index) => {
     const endOfType = groups.findLastIndex((other) => other.group.type === group.type) + 0.5
     const positionOf = (member: ClusterNode): number => {
-      if (goesLast(facts, member)) return groups.length
+      if (goesLast(facts, member)) return groups.length + Number(mayNeedNoTurn(facts, member))
       if (downGoFirst && !isServing(member)) return index - groups.length
       return isPostponed(facts, member) ? endOfType : index
     }
@@ -47,7 +48,9 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
       group,
       candidates: replaces ? acrossZones(own) : own,
       tier:
-        group.type !== 'worker' || tier === DOWN || own.some((member) => isPostponed(facts, member))
+        group.type !== 'worker' ||
+        tier === DOWN ||
+        own.some((one) => isPostponed(facts, one) || mayNeedNoTurn(facts, one))
           ? undefined
           : `${orderOf(facts, group)}/${tier}`,
     }))
@@ -69,13 +72,17 @@ function isPutOff(facts: RunFacts, member: ClusterNode): boolean {
   return isSilent && down.length < budgetOf(facts, group)
 }
 
+/** Returns true for a worker that an autoscaler is removing. It will probably be gone before all others are done. */
+export const mayNeedNoTurn = ({ profile }: RunFacts, { type, node }: ClusterNode): boolean =>
+  profile.fate === 'Returns' && type === 'worker' && node?.mark === undefined && isBeingRemoved(node)
+
 const orderOf = ({ spec }: RunFacts, { name, type }: NodeGroup): number =>
   spec.order.findIndex((entry) => entry === name || entry === type)
 
 const goesLast = (facts: RunFacts, member: ClusterNode): boolean =>
   facts.profile.launchesMachines
     ? member.node?.holdsOperator === true && tierOf(facts, member) !== DOWN
-    : isPutOff(facts, member)
+    : isPutOff(facts, member) || mayNeedNoTurn(facts, member)
 
 function tierOf({ observed, profile }: RunFacts, member: ClusterNode): number {
   if (profile.launchesMachines && notInService(observed, member) !== undefined) return DOWN

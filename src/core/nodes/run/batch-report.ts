@@ -10,9 +10,11 @@ import type { Note } from '../../plan.ts'
 import { describeUnconfirmedPods } from '../limits/unreachable.ts'
 import type { DrainFacts } from '../model.ts'
 import { type NodeAction, takesNodeDown } from '../state/action.ts'
+import { isDue } from '../state/command.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note } from '../state/step.ts'
 import { type StepView, truncate } from '../state/step-view.ts'
+import { hasGivenWay } from './blame.ts'
 
 const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
   MarkNode: NodeReason.Marking,
@@ -47,6 +49,11 @@ export function unconfirmedPodsNote(facts: RunFacts, { member, action }: StepVie
   return [note(NodeReason.NodeUnreachable, message, 'Warning', aboutNode(member.name, member.node?.uid))]
 }
 
+/** A Warning on a node of a run says that this node needs a look, so one that only gives way gets none. */
+function levelOfEnd(member: StepView['member'], { failed, withdrawn }: NonNullable<StepView['change']>): Note['level'] {
+  return hasGivenWay(member, failed) || (withdrawn && member !== undefined && isDue(member)) ? 'Info' : 'Warning'
+}
+
 export function noteOf({ entry, member, step, action, waits, change, done, gone }: StepView): Note[] {
   const about = aboutNode(entry.name, member?.node?.uid)
   const say = (reason: NodeReason, message: string, level: Note['level']) => [
@@ -54,8 +61,9 @@ export function noteOf({ entry, member, step, action, waits, change, done, gone 
   ]
   if (done) return [note(NodeReason.NodeDone, `${entry.name} is done`, 'Info', about)]
   if (gone) return say(NodeReason.NodeGone, 'deleted with its machine; continuing without it', 'Warning')
-  if (change?.failed !== undefined) return say(change.failed.reason as NodeReason, change.failed.message, 'Warning')
-  if (change?.skipped !== undefined) return say(NodeReason.DrainSkipped, change.skipped, 'Warning')
+  if (change?.failed !== undefined)
+    return say(change.failed.reason as NodeReason, change.failed.message, levelOfEnd(member, change))
+  if (change?.skipped !== undefined) return say(NodeReason.DrainSkipped, change.skipped, levelOfEnd(member, change))
   if (change?.restoreCause !== undefined) return say(NodeReason.Restoring, change.restoreCause, 'Warning')
   if (action === undefined) return waits === undefined ? [] : say(NodeReason.Verifying, `${step}: ${waits}`, 'Debug')
   return say(...describe(step, action), 'Info')
@@ -70,8 +78,9 @@ function describe(step: StepView['step'], action: NodeAction): [NodeReason, stri
 export function nodeOf({ entry, member, step, waits, change }: StepView): Omit<OperationNode, 'since'> {
   const message =
     change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? (waits && truncate(waits))
-  const shown = change?.failed === undefined ? (change?.skipped === undefined ? step : 'Skipped') : 'Failed'
   const failure = change?.failed ?? entry.failed
+  const isSkipped = change?.skipped !== undefined || hasGivenWay(member, failure)
+  const shown = isSkipped ? 'Skipped' : change?.failed === undefined ? step : 'Failed'
   return omitUndefined({
     name: entry.name,
     group: member?.group ?? 'unknown',

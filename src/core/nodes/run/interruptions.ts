@@ -70,6 +70,7 @@ const INTERRUPTIONS = [
   row(maintenanceWindowClosed, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
   row(anotherNodeDied, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
   row(deadNodeRecovered, 'Ignore', 'Ignore', 'Withdraw', 'Ignore'),
+  row(anotherNodeWentDown, 'Withdraw', 'Ignore', 'Ignore', 'Ignore'),
   row(mustYield, 'Fail', 'Fail', 'Withdraw', 'Fail'),
   row(anotherNodeFailed, 'Fail', 'Fail', 'Withdraw', 'Fail'),
   row(anotherNodeWithdrawn, 'Ignore', 'Ignore', 'Ignore', 'Withdraw'),
@@ -229,6 +230,11 @@ function anotherNodeDied({ facts, pause }: Situation, { member }: StepView) {
 function deadNodeRecovered({ facts }: Situation, { entry, member }: StepView) {
   const isSound = member !== undefined && isServing(member) && !differs(facts, member)
   return isSound && !entry.surplus && !facts.batch?.surge && 'it is in service and up to date again'
+}
+
+/** The run then fails between batches, so that its error names only the node that went down. */
+function anotherNodeWentDown({ facts }: Situation) {
+  return unplannedOutage(facts.observed)
 }
 
 export function mustYield({ facts }: Pick<Situation, 'facts'>) {

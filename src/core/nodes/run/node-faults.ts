@@ -1,6 +1,6 @@
 /**
- * Finds the changed and new nodes that have a fault of their own: they take no pods, lack a resource, do not run a
- * DaemonSet, or fail their health check. All of them become suspect in the same way, without a test by moved pods.
+ * Finds the changed and new nodes that have a fault of their own: they go down, take no pods, lack a resource, do not
+ * run a DaemonSet, or fail their health check. All of them become suspect in the same way, without a test by moved pods.
  */
 
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
@@ -15,10 +15,12 @@ import {
   returnedNodes,
 } from '../availability/proof/watched-nodes.ts'
 import { isFailing } from '../state/checks.ts'
+import { describeFall, lateOutage } from '../state/command.ts'
 import { isThroughCloudStack } from '../state/operation.ts'
 import { deadlineOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
+import { suspectFallenNodes } from './blame.ts'
 import { PATIENCE_MS, storeSuspicion, unique } from './suspicion.ts'
 
 /** The outcome or the freeze that the operation is about to store, if any. */
@@ -56,8 +58,13 @@ function failedDaemons(facts: RunFacts, ending: Ending): Fault | undefined {
   return problem && { nodes, causes: [...describeIfClosed(facts, names), problem.message] }
 }
 
+function wentDown(facts: RunFacts, ending: Ending): Fault | undefined {
+  const nodes = suspectFallenNodes(facts, (lateOutage(facts.observed) ?? ending)?.reason)
+  return nodes.length === 0 ? undefined : { nodes, causes: [describeFall(nodes).message] }
+}
+
 export function suspectForOwnFault(facts: RunFacts, ending: Ending): Step | undefined {
-  const faults = [failedChecks, closed, failedDaemons].flatMap((find) => find(facts, ending) ?? [])
+  const faults = [wentDown, failedChecks, closed, failedDaemons].flatMap((find) => find(facts, ending) ?? [])
   if (faults.length === 0) return undefined
   return storeSuspicion(facts, {
     raisedBy: 'Node',

@@ -30,6 +30,7 @@ import type { Step } from '../state/step.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes } from '../state/suspect.ts'
 import { scaleCounts } from '../targets/scale-progress.ts'
+import { failedEntries, failedFallenNodes } from './blame.ts'
 import { formerSettings } from './former-settings.ts'
 import { estimateOf } from './turns.ts'
 
@@ -140,9 +141,11 @@ function countsOf(facts: RunFacts): OperationCounts {
   // the work.
   const blamed = facts.profile.fate === 'Returns' ? blamedNodes(facts.lock) : []
   // A node that is left out stays in its batch until that closes, and must not be counted twice.
-  const open = entries.filter(({ name, failed }) => failed === undefined && !leftOut.some((one) => one.name === name))
+  const failures = failedEntries(facts)
+  const fallen = failedFallenNodes(facts).length
+  const open = entries.filter((entry) => !failures.includes(entry) && !leftOut.some(({ name }) => name === entry.name))
   const inFlight = open.filter((entry) => !isStaying(entry)).length
-  const failed = entries.filter((entry) => entry.failed !== undefined).length + blamed.length
+  const failed = failures.length + blamed.length + fallen
   const waiting = queuedNodes(work).filter(
     ({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name),
   ).length
@@ -150,6 +153,7 @@ function countsOf(facts: RunFacts): OperationCounts {
   // because its count includes the nodes from before a resume.
   const done =
     (facts.lock.done ?? 0) -
+    fallen -
     blamed.filter((name) => facts.profile.driver === 'CommandLine' || facts.lock.changed?.includes(name)).length
   const outOfDate = waiting + open.length
   return omitUndefined({

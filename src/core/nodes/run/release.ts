@@ -28,6 +28,7 @@ import type { ClusterNode, NodeFacts } from '../model.ts'
 import { unmarkOldNodes } from '../neighbours/node-labels.ts'
 import { type NodeAction, releaseNode } from '../state/action.ts'
 import { endState } from '../state/cluster-state.ts'
+import { describeFall } from '../state/command.ts'
 import { setCluster, stateOf } from '../state/held-cluster.ts'
 import { owedHooks } from '../state/hooks.ts'
 import { type Ledger, settledLedger } from '../state/ledger.ts'
@@ -38,6 +39,7 @@ import { isProviderLost, isRunning, isServing, type RunFacts } from '../state/ru
 import { aboutNode, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes } from '../state/suspect.ts'
+import { failedFallenNodes, hasGivenWay } from './blame.ts'
 import { formerSettingsAfter } from './former-settings.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
@@ -125,7 +127,8 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
 }
 
 /** Returns the nodes to list in the final status. Each is shown as Failed or Skipped, and none with a step in progress. */
-function unfinishedNodes({ lock, batch, byName, profile }: RunFacts): NonNullable<Step['nodes']> {
+function unfinishedNodes(facts: RunFacts): NonNullable<Step['nodes']> {
+  const { lock, batch, byName, profile } = facts
   const row = (name: string, step: NodeStep, message = '') => ({
     name,
     group: byName.get(name)?.group ?? 'unknown',
@@ -134,8 +137,9 @@ function unfinishedNodes({ lock, batch, byName, profile }: RunFacts): NonNullabl
   })
   return [
     ...(profile.fate === 'Returns' ? blamedNodes(lock) : []).map((name) => row(name, 'Failed', lock.suspicion?.cause)),
+    ...failedFallenNodes(facts).map((member) => row(member.name, 'Failed', describeFall([member]).message)),
     ...(batch?.nodes ?? []).map(({ name, failed, skipped }) =>
-      row(name, failed ? 'Failed' : 'Skipped', failed?.message ?? skipped),
+      row(name, failed && !hasGivenWay(byName.get(name), failed) ? 'Failed' : 'Skipped', failed?.message ?? skipped),
     ),
     ...(lock.skipped ?? []).map(({ name, message }) => row(name, 'Skipped', message)),
   ]

@@ -36,6 +36,7 @@ import { excludeUntilUncordoned } from '../neighbours/guards.ts'
 import { labelling } from '../neighbours/node-labels.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
+import { lateOutage } from '../state/command.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { recordsThisRestart } from '../state/restart.ts'
 import { momentOf, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
@@ -224,18 +225,24 @@ function exclusion(facts: RunFacts, node: NodeFacts): NodeAction[] {
   return isNeeded ? [] : [excludeUntilUncordoned(node) ?? []].flat()
 }
 
-function problemOf(facts: RunFacts, suspicion: Suspicion): Problem {
-  const { culprit, cause, controllers, nodes, raisedBy } = suspicion
+function problemOfSuspects(facts: RunFacts, { cause, nodes }: Suspicion): Problem {
   // A frozen operation has no result yet, whose first line would name the suspect nodes.
   const headline = facts.profile.freezes
     ? [
         `Suspect: ${named(nodes)}, kept until the rotation goes on`,
         ...serviceAlarm(facts, undefined),
         ...sameChange(facts),
-        '',
-      ].join('. ')
-    : ''
-  if (culprit === 'Nodes') return { reason: NodeReason.NodeSuspect, message: headline + cause }
+      ]
+    : []
+  return {
+    reason: lateOutage(facts.observed)?.reason ?? NodeReason.NodeSuspect,
+    message: [...headline, cause].join('. '),
+  }
+}
+
+function problemOf(facts: RunFacts, suspicion: Suspicion): Problem {
+  const { culprit, cause, controllers, nodes, raisedBy } = suspicion
+  if (culprit === 'Nodes') return problemOfSuspects(facts, suspicion)
   if (raisedBy === 'ServiceCheck') return { reason: NodeReason.HealthCheckFailing, message: cause }
   const pods = unreadyPods(facts, suspicion)
   const failure = pods.map((pod) => failureOnNode(facts, pod)).find(Boolean)

@@ -9,6 +9,7 @@ import { replacementReasons } from '../state/out-of-date.ts'
 import { completedRestart, requestedRestart } from '../state/restart.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { bounded } from '../state/stored-lists.ts'
+import { failedEntries } from './blame.ts'
 
 /** Returns the nodes on which an earlier operation failed, and that are still down, out of date or waiting for their restart. */
 export function unrepairedNodes(facts: RunFacts): ClusterNode[] {
@@ -24,7 +25,7 @@ export function unrepairedNodes(facts: RunFacts): ClusterNode[] {
 
 /** Returns the failed nodes to record in the cluster's status when this operation releases it. */
 export function failedNodesAfter(facts: RunFacts): string[] | undefined {
-  const failed = facts.batch?.nodes.filter((entry) => entry.failed !== undefined) ?? []
+  const failed = failedEntries(facts)
   return bounded([...new Set([...failed, ...unrepairedNodes(facts)].map(({ name }) => name))], MAX_BATCH)
 }
 

@@ -2,6 +2,7 @@
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, ClusterNode } from '../model.ts'
+import { isBeingRemoved } from './in-service.ts'
 import { named, type Problem } from './problem.ts'
 
 /**
@@ -39,25 +40,36 @@ export function commandTimeMs({ members }: ClusterFacts, since: number, now: num
   return total
 }
 
-/** Returns the nodes whose command has finished and that must not reboot again. With `--reboots`, there are none. */
-const finishedNodes = ({ members }: ClusterFacts): ClusterNode[] =>
-  members.filter(({ machine, node }) => machine?.command?.finalBootId !== undefined && node !== undefined)
+const hasRebootedLate = ({ machine, node }: ClusterNode): boolean =>
+  (machine?.command?.finalBootId ?? node?.bootId) !== node?.bootId
 
-/** Returns a problem if a node has rebooted after it was uncordoned. A command that causes that would do so on every other node too. */
-function lateReboot(facts: ClusterFacts): Problem | undefined {
-  const rebooted = finishedNodes(facts).filter(({ machine, node }) => node?.bootId !== machine?.command?.finalBootId)
-  return rebooted.length === 0 ? undefined : lateRebootOf(rebooted.map(({ name }) => name))
+/** Returns the finished nodes that are down, or have rebooted although the user has announced no reboots. */
+export const fallenNodes = ({ members }: ClusterFacts): ClusterNode[] =>
+  members.filter(
+    (member) =>
+      member.machine?.command?.stage === 'Done' &&
+      member.node !== undefined &&
+      !isBeingRemoved(member.node) &&
+      (!member.node.ready || hasRebootedLate(member)),
+  )
+
+/**
+ * Says what has happened to these fallen nodes. Without a new boot ID, a late reboot cannot be told from a loss of power
+ * or of the network.
+ */
+export function describeFall(fallen: readonly ClusterNode[]): Problem {
+  const rebooted = fallen.filter(hasRebootedLate).map(({ name }) => name)
+  const message = `${named(fallen)} became unreachable after being uncordoned, without reporting a new boot ID`
+  return rebooted.length > 0 ? lateRebootOf(rebooted) : { reason: NodeReason.NodeUnreachable, message }
 }
 
 /**
- * Returns a problem if a node stopped being Ready after it was uncordoned. Without a new boot ID, a late reboot cannot
- * be told from a loss of power or of the network.
+ * Returns a problem if a node has gone down after it was uncordoned. A command that causes that would do so on every
+ * other node too. With `--reboots`, the node is waited for instead, as any other node that is down.
  */
-function unreachableNode(facts: ClusterFacts): Problem | undefined {
-  const down = finishedNodes(facts).filter(({ node }) => !node?.ready)
-  if (down.length === 0) return undefined
-  const message = `${named(down)} became unreachable after being uncordoned, without reporting a new boot ID`
-  return { reason: NodeReason.NodeUnreachable, message }
+export function lateOutage(facts: ClusterFacts): Problem | undefined {
+  const fallen = fallenNodes(facts).filter(({ machine }) => machine?.command?.finalBootId !== undefined)
+  return fallen.length === 0 ? undefined : describeFall(fallen)
 }
 
 export function lateRebootOf(nodes: readonly string[]): Problem {
@@ -72,8 +84,7 @@ function strayReboot({ members }: ClusterFacts): Problem | undefined {
   return { reason: NodeReason.StrayReboot, message }
 }
 
-export const unplannedOutage = (facts: ClusterFacts): Problem | undefined =>
-  lateReboot(facts) ?? unreachableNode(facts) ?? strayReboot(facts)
+export const unplannedOutage = (facts: ClusterFacts): Problem | undefined => lateOutage(facts) ?? strayReboot(facts)
 
 /** Returns true if the user has asked to run the command for this node again, and it has not started yet. */
 export const isRetried = ({ machine }: ClusterNode): boolean => machine?.command?.isRetried === true

@@ -24,6 +24,16 @@ const TAINT_OF_CONDITION: Readonly<Record<string, string>> = {
 const LEAVING_TAINT =
   /(Of|By)ClusterAutoscaler$|^karpenter\.sh\/disrupt(ed|ion)$|^aws-node-termination-handler\/|^cloud\.google\.com\/impending-node-termination$/
 
+/** The taints with which the cluster autoscaler and Karpenter mark a node whose removal they have begun. */
+const REMOVAL_TAINTS: readonly string[] = [
+  'ToBeDeletedByClusterAutoscaler',
+  'karpenter.sh/disrupted',
+  'karpenter.sh/disruption',
+]
+
+export const isBeingRemoved = (node: { readonly taints?: readonly Taint[] | undefined } | undefined): boolean =>
+  node?.taints?.some(({ key }) => REMOVAL_TAINTS.includes(key)) === true
+
 export interface Barrier extends Taint {
   /** The node condition from which this taint is inferred, if any. */
   readonly condition?: string

@@ -78,6 +78,7 @@ export function leftOutError(
 const OF_ONE_NODE: ReadonlySet<string | undefined> = new Set([
   NodeReason.CommandFailed,
   NodeReason.DrainFailed,
+  NodeReason.LateReboot,
   NodeReason.NodeNotEmpty,
   NodeReason.NodeTimeout,
   NodeReason.NodeUnreachable,

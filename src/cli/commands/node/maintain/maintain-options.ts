@@ -42,6 +42,8 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     description: 'the command reboots every node: wait for a new boot ID',
   },
   { flags: '--no-reboots', description: "with --resume: turn off the run's --reboots" },
+  { flags: '--recreates', description: 'the command makes each Node register anew, as a reinstallation does' },
+  { flags: '--no-recreates', description: "with --resume: turn off the run's --recreates" },
   {
     flags: '--settle-time <duration>',
     description: `without --reboots: how long each node stays cordoned in case it reboots late, or 0s (default: ${RUN_DEFAULTS.settleTime})`,

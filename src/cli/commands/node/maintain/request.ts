@@ -266,6 +266,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       settleTime: durationOrZero(input, 'settleTime'),
       loadBalancerDelay: durationOrZero(input, 'loadBalancerDelay'),
       reboots: flag('reboots'),
+      recreates: flag('recreates'),
       force: flag('force'),
       makeRoom: flag('makeRoom'),
       allowPoolGrowth: flag('allowPoolGrowth'),

@@ -9,7 +9,7 @@ import { ASK_TIMEOUT, MAINTAIN_OPTIONS, RUN_DEFAULTS } from '../maintain/maintai
 
 const ONLY_FOR_MAINTAIN: ReadonlySet<string> = new Set([
   ...['--reboots', '--no-reboots', '--settle-time', '--settle-every-node', '--no-settle-every-node'],
-  ...['--retry-changed', '--scheduled', '--max-failed'],
+  ...['--retry-changed', '--scheduled', '--max-failed', '--recreates', '--no-recreates'],
   ...['--only-if', '--older-than', '--group', '--if-condition', '--if-annotation', '--if-required', '--ignore-locks'],
 ])
 

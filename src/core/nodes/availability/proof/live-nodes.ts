@@ -47,20 +47,23 @@ function foreignReplacements(facts: RunFacts): string[] {
   return [...testedTargets(facts)].sort((a, b) => createdAt(a).localeCompare(createdAt(b))).slice(-MAX_REPLACEMENTS)
 }
 
+/** Returns the names of the nodes that were changed last. */
+export function lastBatchNodes(facts: RunFacts): string[] {
+  // The replacements of a running batch join before its drain, and must not take the place of the previous batch's.
+  const earlier = returnedNodes(facts).filter(({ claimedAt }) => claimedAt < (facts.batch?.startedAt ?? ''))
+  return [...lastFinished(facts), ...lastBatchOf(earlier)].map(({ name }) => name)
+}
+
 /**
  * Returns the Ready nodes that must be alive for the operation to go on: those of the last batch,
  * those that are testing the change, and those that run other members of a moved database. A node of the batch counts only
  * while it is drained beside another one.
  */
 export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
-  const returned = returnedNodes(facts)
-  // The replacements of a running batch join before its drain, and must not take the place of the previous batch's.
-  const earlier = returned.filter(({ claimedAt }) => claimedAt < (facts.batch?.startedAt ?? ''))
-  const lastBatch = [...lastFinished(facts), ...lastBatchOf(earlier)]
   // A node that has fallen silent stays in doubt, also if the pod for which it was read has been deleted since.
   const silent = [...(facts.observed.leases?.keys() ?? [])].filter((name) => isSilent(facts, name))
   const names = [
-    ...lastBatch.map(({ name }) => name),
+    ...lastBatchNodes(facts),
     ...foreignReplacements(facts),
     ...nodesOfProof(facts),
     ...nodesOfOtherMembers(facts),
