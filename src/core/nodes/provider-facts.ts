@@ -199,9 +199,18 @@ export interface ScalingGroupFacts {
    * rotation uses these machines as its surge, and therefore leaves the size alone.
    */
   readonly ownSurge?: number
+  /**
+   * Whether an autoscaler may set the group's size from an outdated reading. It adds at least one machine to that
+   * reading, so if Kobe has added more than one, the group may shrink and terminate machines that nobody has drained.
+   */
+  readonly hasLaggingAutoscaler?: boolean
   /** The reason why the group is below its size. A failed launch leaves no machine behind, and the group keeps retrying. */
   readonly failure?: MachineFailure
 }
+
+/** The reason why a group with `hasLaggingAutoscaler` grows by one machine at a time. */
+export const LAGGING_AUTOSCALER =
+  'it is tagged for the cluster autoscaler, which could undo a larger step and so terminate undrained machines'
 
 /** The kinds of run that the CLI drives itself. `Empty` is `kobe node retire` without a command. */
 export type CommandLineWay = 'Maintain' | 'CarefulDrill' | 'PlainDrill' | 'Empty' | 'Retire' | 'RetireAndReplace'

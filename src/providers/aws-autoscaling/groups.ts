@@ -18,6 +18,13 @@ const LAUNCH_SUSPENDED = 'has its Launch process suspended: resume it'
 
 const activeCount = ({ instances }: Group): number => instances.filter(isActive).length
 
+/**
+ * The cluster autoscaler finds its groups by such tags. It caches a group's size for a minute, and AWS has no
+ * precondition with which a stale write could be refused.
+ */
+const hasAutoscalerTag = ({ asg: { Tags = [] } }: Group): boolean =>
+  Tags.some(({ Key }) => Key?.startsWith('k8s.io/cluster-autoscaler/'))
+
 export async function listGroups(session: AwsSession, now: number): Promise<ScalingGroup[]> {
   const groups = await resolveVersions(session, await describeGroups(session))
   return await Promise.all(
@@ -27,6 +34,7 @@ export async function listGroups(session: AwsSession, now: number): Promise<Scal
         size: group.size,
         minSize: group.asg.MinSize,
         maxSize: group.asg.MaxSize,
+        hasLaggingAutoscaler: hasAutoscalerTag(group) || undefined,
         settings: { image: group.templateVersion },
         failure: activeCount(group) < group.size ? await launchFailure(session, group, now) : undefined,
       }),

@@ -21,7 +21,7 @@ import { placementRequest, roomProblem } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode, Freeze, ManagedClusterObserved, NodesObserved, ObstacleFacts } from '../model.ts'
 import type { Capabilities, ProviderProblems, Settings } from '../provider-facts.ts'
-import { obstacleNotes, obstacleRefusal } from '../replace/obstacles.ts'
+import { obstacleNotes, obstacleRefusal, surgeLimitNotes } from '../replace/obstacles.ts'
 import { healthyLeftovers } from '../run/plan-next.ts'
 import { previewScale } from '../scale/preview-scale.ts'
 import type {
@@ -104,6 +104,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
     estimateUnknown: pace.isUnknown,
     notes: [
       ...obstacleNotes(facts),
+      ...surgeLimitNotes(facts),
       ...planNotes(observed, facts, batches),
       ...notes,
       ...folderNotes(facts, batches),

@@ -7,7 +7,8 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
 import { queuedNodes, workOf } from '../batches/pick-batch.ts'
 import type { ClusterNode } from '../model.ts'
-import type { ProviderObstacle } from '../provider-facts.ts'
+import { LAGGING_AUTOSCALER, type ProviderObstacle } from '../provider-facts.ts'
+import { scalingGroupOf, surgeRoom } from '../state/ledger.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { hasMachine, type RunFacts } from '../state/run-facts.ts'
@@ -56,6 +57,17 @@ function allLeaving(facts: RunFacts): ClusterNode[] {
 }
 
 export const obstacleRefusal = (facts: RunFacts): Problem | undefined => obstacleProblem(facts, allLeaving(facts))
+
+/** Returns a note for each group whose surge an autoscaler limits to one machine. */
+export function surgeLimitNotes(facts: RunFacts): Note[] {
+  const { observed, profile } = facts
+  const groups = new Set(profile.launchesMachines ? queuedNodes(workOf(facts)).map(({ group }) => group) : [])
+  return [...groups]
+    .filter((group) => scalingGroupOf(observed, group)?.hasLaggingAutoscaler && surgeRoom(observed, group) > 0)
+    .map((group) =>
+      note(NodeReason.Provisioning, `group ${group} gets one new machine at a time, because ${LAGGING_AUTOSCALER}`),
+    )
+}
 
 /** Returns a warning for each obstacle that does not refuse this dry-run plan, although it may refuse another request. */
 export function obstacleNotes(facts: RunFacts): Note[] {

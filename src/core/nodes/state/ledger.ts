@@ -105,7 +105,8 @@ export function surgeRoom(observed: NodesObserved, group: string): number {
   if (!allowsSurge(observed.operation.spec)) return 0
   const scaling = scalingGroupOf(observed, group)
   if (scaling?.ownSurge !== undefined) return scaling.ownSurge
-  return scaling?.maxSize === undefined ? MAX_BATCH : Math.max(0, scaling.maxSize - baseSize(observed, scaling))
+  const room = scaling?.maxSize === undefined ? MAX_BATCH : Math.max(0, scaling.maxSize - baseSize(observed, scaling))
+  return scaling?.hasLaggingAutoscaler ? Math.min(room, 1) : room
 }
 
 /** Returns why a machine is not in service, or undefined if it is. */

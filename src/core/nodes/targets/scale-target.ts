@@ -6,7 +6,7 @@ import { plural } from '../../../base/plural.ts'
 import { describeAlert } from '../limits/health.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
-import type { ScalingGroupFacts } from '../provider-facts.ts'
+import { LAGGING_AUTOSCALER, type ScalingGroupFacts } from '../provider-facts.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { scalingGroupOf } from '../state/ledger.ts'
 import { newMachineName } from '../state/machine-name.ts'
@@ -121,7 +121,10 @@ function exceededLimit(observed: NodesObserved, { group, from, to }: ScaleTarget
   const changing = whileChanging(scalingGroup, from, to)
   if (changing !== undefined) return changing
   if (to < minSize) return `the scaling group of ${group} has a minimum size of ${minSize}`
-  return to > maxSize ? `the scaling group of ${group} has a maximum size of ${maxSize}` : undefined
+  if (to > maxSize) return `the scaling group of ${group} has a maximum size of ${maxSize}`
+  return scalingGroup.hasLaggingAutoscaler && to > from + 1
+    ? `group ${group} can grow by only one node at a time, because ${LAGGING_AUTOSCALER}; raise the minimum size of its scaling group to ${to} instead`
+    : undefined
 }
 
 function whileChanging({ name, size, ownSurge }: ScalingGroupFacts, from: number, to: number): string | undefined {

@@ -175,10 +175,38 @@ describe.runIf(needs('kubectl', 'moto'))('an Auto Scaling group', { timeout: 300
     await expectFleet('ami-2')
   })
 
+  test('an autoscaler that sets a stale size during a surge of three terminates no undrained instance', async () => {
+    const tag = { ResourceId: GROUP, ResourceType: 'auto-scaling-group', Key: 'k8s.io/cluster-autoscaler/enabled' }
+    const Tags = [{ ...tag, Value: 'true', PropagateAtLaunch: false }]
+    await aws.autoScaling.createOrUpdateTags({ Tags })
+    onTestFinished(async () => {
+      mayJoin = true
+      await aws.autoScaling.deleteTags({ Tags })
+    })
+    const ids = async () => (await instances()).map(({ InstanceId }) => InstanceId)
+    const rotate = 'node rotate prod --image 1 --max-surge 3'
+    const { output: plan } = await guest.cli(`${rotate} --dry-run`)
+    const scaled = await guest.cli('cluster scale prod --size 6 --dry-run')
+    const cached = (await aws.group(GROUP)).DesiredCapacity!
+    // No drain begins before a new node has joined, so every instance is still undrained at the autoscaler's write.
+    mayJoin = false
+    await succeed(`${rotate} --no-wait`)
+    await until('Kobe has grown the group', async () => (await ids()).length > cached)
+    const before = await ids()
+    await aws.autoScaling.setDesiredCapacity({ AutoScalingGroupName: GROUP, DesiredCapacity: cached + 1 })
+    expect(await ids()).toEqual(before)
+    mayJoin = true
+    await succeed('node status prod --follow')
+    await expectFleet('ami-1')
+    expect(terminations()).toEqual([true, true, true])
+    expect(plan).toContain('group workers gets one new machine at a time')
+    expect(scaled.output).toContain('raise the minimum size of its scaling group to 6')
+  })
+
   test('scaling sets the desired capacity, and a Destroy leaves nothing to relaunch', async () => {
     for (const size of [4, 2]) {
       await succeed(`cluster scale prod --size ${size}`)
-      await expectFleet('ami-2', size)
+      await expectFleet('ami-1', size)
     }
     await succeed('cluster destroy prod --yes')
     expect(await aws.group(GROUP)).toMatchObject({ DesiredCapacity: 0, Instances: [] })
