@@ -37,3 +37,14 @@ test('a drain waits for a protected pod, unless its node is unreachable', () => 
     })
   expect([on(true), on(false)]).toEqual([{ kind: 'wait', cause: 'DoNotDisrupt' }, { kind: 'evict' }])
 })
+
+test.each([
+  [{}, 999, { kind: 'wait', cause: 'LongJob' }],
+  [{}, 1_000, { kind: 'evict' }],
+  [{ [OURS]: 'false' }, 0, { kind: 'evict' }],
+])('a pod that is safe to evict on completion is a long job: with %j at %i, %j', (more, now, verdict) => {
+  const pod = placementPod('a', 'n1', { annotations: { [AUTOSCALER]: 'on-completion', ...more } })
+  const node = { name: 'n1', reachable: true, machineOff: false }
+  const policy = { ...DEFAULT_DRAIN_POLICY, longJobsUntil: 1_000 }
+  expect(verdictOf(pod, { node, pods: [pod], budgets: [], daemonSets: new Set(), policy, now })).toEqual(verdict)
+})

@@ -53,6 +53,10 @@ export function isProtected(pod: TrimmedPod, now: number): boolean {
   return isPinned || saysDoNotDisrupt(hasExpired(pod, now) ? { ...annotations, [KARPENTER]: 'false' } : annotations)
 }
 
+/** Returns true if the pod asks the cluster autoscaler to let it finish, and does not exempt Kobe from that. */
+export const asksToFinish = ({ metadata: { annotations } }: TrimmedPod): boolean =>
+  annotations?.[SAFE_TO_EVICT] === 'on-completion' && !isFalse(annotations[Annotation.doNotDisrupt])
+
 /** Returns the sorted `namespace/name` of the pods that ask not to be disrupted. */
 export const protectedPods = (pods: readonly TrimmedPod[], now: number): string[] =>
   pods

@@ -7,7 +7,7 @@
  *    4. drain label `skip`                           -> skip
  *    5. finished                                     -> evict
  *    6. recreated on this node after an eviction     -> skip, if its PodDisruptionBudgets allow that
- *    7. drain label `wait-completed`                 -> wait until it has finished, or its deadline has passed
+ *    7. long job, such as `wait-completed`           -> wait until it has finished, or its deadline has passed
  *    8. annotated `do-not-disrupt`                   -> wait, unless the kubelet is unreachable
  *    9. emptyDir data that must not be lost          -> block
  *   10. no controller                                -> block, unless the policy sets `force`
@@ -21,7 +21,7 @@ import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { labelsMatch } from '../../base/label-selector.ts'
-import { isProtected } from './do-not-disrupt.ts'
+import { asksToFinish, isProtected } from './do-not-disrupt.ts'
 import type { DrainObserved, DrainPolicy } from './model.ts'
 import { belongsToNode, hasEmptyDir, isMirror, isOverdue } from './pod.ts'
 import { budgetsAllowStaying, hasReturned } from './returning-pods.ts'
@@ -68,8 +68,8 @@ export function verdictOf(pod: TrimmedPod, context: FilterContext): PodVerdict {
 }
 
 /**
- * Returns true if the pod has a controller and has to move when its node is drained. Pods with the drain label
- * `wait-completed` do not count, because they are expected to finish first.
+ * Returns true if the pod has a controller and has to move when its node is drained. Long jobs
+ * do not count, because they are expected to finish first.
  */
 export function needsNewPlace(pod: TrimmedPod): boolean {
   return controllerOf(pod) !== undefined && occupiesNode(pod) && !isLongJob(pod)
@@ -129,7 +129,9 @@ function returned(pod: TrimmedPod, context: FilterContext): PodVerdict | undefin
 
 export function isLongJob(pod: TrimmedPod, labels: DrainPolicy['longJobLabels'] = {}): boolean {
   const isMatched =
-    hasDrainLabel(pod, 'wait-completed') || (Object.keys(labels).length > 0 && labelsMatch(labels, pod.metadata.labels))
+    hasDrainLabel(pod, 'wait-completed') ||
+    asksToFinish(pod) ||
+    (Object.keys(labels).length > 0 && labelsMatch(labels, pod.metadata.labels))
   return isMatched && !isFinished(pod) && !isDeleting(pod) && !hasDrainLabel(pod, 'skip')
 }
 
