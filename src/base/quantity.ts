@@ -120,3 +120,7 @@ function withoutThousands(amount: bigint): [value: bigint, groups: number] {
   }
   return [value, groups]
 }
+
+/** Returns true for an extended resource, such as `nvidia.com/gpu`. Kubernetes counts no name under `kubernetes.io` as one. */
+export const isExtended = (resource: string): boolean =>
+  resource.includes('/') && !resource.includes('kubernetes.io/') && !resource.startsWith('requests.')

@@ -3,12 +3,13 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isExtended } from '../../base/quantity.ts'
 import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY, shortageOf } from './filters.ts'
 import { isPlacedByKueue, withoutChosenNode } from './kueue.ts'
 import { INLINE_DISKS, type Judgement } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
-import { isExtended, requestsOf } from './requests.ts'
+import { requestsOf } from './requests.ts'
 import type { Shortlist } from './shortlist.ts'
 import { freeOn, type Host, type NodeCheck, type Snapshot } from './snapshot.ts'
 import { disksOf } from './volume-filters.ts'
@@ -99,10 +100,14 @@ function placeUnknown(snapshot: Snapshot, pod: TrimmedPod, search: Search, reaso
   }
 }
 
+/** Returns true if a DeviceClass may provide the resource. Each class also has an implicit name, which is no extended resource. */
+const mayBeDevice = (resource: string): boolean =>
+  isExtended(resource) || resource.startsWith('deviceclass.resource.kubernetes.io/')
+
 /** Returns the node as if it had enough of the pod's extended resources that it does not list, which a DeviceClass may provide. */
 export function withUnlistedDevices(host: Host, pod: TrimmedPod): Host {
   const listed = host.node.status?.allocatable ?? {}
-  const unlisted = [...requestsOf(pod)].filter(([resource]) => isExtended(resource) && !(resource in listed))
+  const unlisted = [...requestsOf(pod)].filter(([resource]) => mayBeDevice(resource) && !(resource in listed))
   return unlisted.length === 0 ? host : { ...host, free: new Map([...freeOn(host), ...unlisted]) }
 }
 
@@ -140,7 +145,7 @@ export const claimsDevices = ({ spec }: TrimmedPod): boolean => (spec?.resourceC
 /** Returns true if a DeviceClass satisfies one of the pod's ordinary requests. Nodes need not list such a resource. */
 function usesDeviceClass(pod: TrimmedPod, snapshot: Snapshot): boolean {
   if (pod.status?.extendedResourceClaimStatus !== undefined) return true
-  const extended = [...requestsOf(pod)].filter(([resource, amount]) => amount > 0 && isExtended(resource))
+  const extended = [...requestsOf(pod)].filter(([resource, amount]) => amount > 0 && mayBeDevice(resource))
   // `hosts` also has the pod's own node after a prediction has removed it.
   const own = extended[0] && snapshot.hosts.find(({ node }) => node.metadata.name === pod.spec?.nodeName)
   const listed = own?.node.status?.allocatable

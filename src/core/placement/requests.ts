@@ -83,9 +83,6 @@ export function allocationOf(pod: TrimmedPod): Amounts {
   })
 }
 
-/** Returns true for a resource that a device plugin or a DeviceClass provides, such as `nvidia.com/gpu`. */
-export const isExtended = (resource: string): boolean => resource.includes('/')
-
 export function hostPortsOf({ spec = {} }: TrimmedPod): Partial<ContainerPort>[] {
   const running = [...(spec.initContainers?.filter(isSidecar) ?? []), ...(spec.containers ?? [])]
   return running.flatMap(({ ports = [] }) => ports.filter(({ hostPort = 0 }) => hostPort > 0))

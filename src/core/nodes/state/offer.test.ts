@@ -34,3 +34,10 @@ test.each([
   expect(lost(idle, offer({}, type, cpu), {})).toEqual([])
   expect(lost(used, offer({}, type, cpu), {})).toEqual([GPU])
 })
+
+test('a resource under kubernetes.io may change, even if an earlier release has recorded it', () => {
+  const batchCpu = 'kubernetes.io/batch-cpu'
+  const before = offer({ [batchCpu]: '2400' })
+  expect(before.resources).toEqual({})
+  expect(lost({ ...before, resources: { [batchCpu]: '2400' } }, offer({ [batchCpu]: '2390' }), {})).toEqual([])
+})

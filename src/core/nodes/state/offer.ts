@@ -7,17 +7,21 @@ import type { Node } from '../../../api/builtin/node.ts'
 import { quantityOf } from '../../../api/quantity.ts'
 import { MAX_RESOURCES, type Offer } from '../../../api/v1alpha1/node-offer.ts'
 import type { Overrides } from '../../../api/v1alpha1/overrides.ts'
+import { isExtended } from '../../../base/quantity.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
-import { isExtended, requestsOf } from '../../placement/requests.ts'
+import { requestsOf } from '../../placement/requests.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
 
 const INSTANCE_TYPE_LABEL = 'node.kubernetes.io/instance-type'
 
+/** Other resources may change at any time, as Koordinator's `kubernetes.io/batch-cpu` does with the load. */
+const isCompared = (name: string): boolean => isExtended(name) || name.startsWith('hugepages-')
+
 export function offerOf({ metadata, status }: Node): Offer {
   const offered = Object.entries(status?.allocatable ?? {}).filter(
-    ([name, amount]) => (isExtended(name) || name.startsWith('hugepages-')) && quantityOf(amount) > 0,
+    ([name, amount]) => isCompared(name) && quantityOf(amount) > 0,
   )
   return {
     resources: Object.fromEntries(offered),
@@ -58,7 +62,9 @@ export function lostResources(
     before.size === present.size
       ? quantityOf(amounts.now) < quantityOf(amounts.before)
       : quantityOf(amounts.now) === 0 && before.requested?.includes(name) === true
+  // An offer that an earlier release stored may include resources that are not compared.
   return Object.entries(before.resources)
+    .filter(([name]) => isCompared(name))
     .map(([name, amount]) => ({ name, before: amount, now: present.resources[name] ?? '0' }))
     .filter((one) => isLost(one) && !allowLostResources.includes(one.name))
 }

@@ -1,7 +1,8 @@
 /** Computes what a pod counts against a quota, and which requests and limits a quota requires it to state `[k8s pod evaluator]`. */
+
+import { isExtended } from '../../../../base/quantity.ts'
 import { at, fieldsAt, listAt, textAt } from '../../builtin/fields.ts'
 import { qosClass } from '../../builtin/kinds/pod/qos-class.ts'
-import { isExtended } from '../../builtin/validation/resources.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
 import {
   maxOf,

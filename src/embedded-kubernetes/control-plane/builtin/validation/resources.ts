@@ -1,15 +1,12 @@
 /** Validates the resource names and quantities in containers, ResourceQuotas and LimitRanges. */
 
-import { UNIT } from '../../../../base/quantity.ts'
+import { isExtended, UNIT } from '../../../../base/quantity.ts'
 import type { Field, Syntax } from './field.ts'
 import { qualifiedName } from './syntax.ts'
 
 const COMPUTE = /^(cpu|memory|ephemeral-storage|hugepages-.*)$/
 const COUNTED =
   /^(pods|services(\.nodeports|\.loadbalancers)?|replicationcontrollers|resourcequotas|secrets|configmaps|persistentvolumeclaims)$/
-
-export const isExtended = (name: string): boolean =>
-  name.includes('/') && !name.includes('kubernetes.io/') && !name.startsWith('requests.')
 
 export function isStandardQuotaResource(name: string): boolean {
   return COUNTED.test(name) || name === 'requests.storage' || COMPUTE.test(name.replace(/^(requests|limits)\./, ''))
