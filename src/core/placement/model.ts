@@ -115,7 +115,7 @@ export interface PodPlacement extends Judgement {
   readonly pod: string
   readonly controllerUid: string
   readonly from: string
-  /** The pods of negative priority that the pod would preempt. They block nothing, and are not among the `victims`. */
+  /** The pods of negative priority and without a budget that the pod would preempt. They block nothing, and are not among the `victims`. */
   readonly placeholders?: readonly TrimmedPod[]
   readonly preemption?: Preemption | undefined
   /** The pod itself, if it fits only in room that has yet to be made for it. Its verdict is then `Fits`, without a node. */

@@ -216,7 +216,7 @@ function preemptFor(facts: SchedulingFacts, movers: readonly Mover[], search: Se
       const { host, leaving, harm } = found
       mover.preemption = { victims: found.victims, harm }
       if (harm !== undefined) return []
-      mover.placeholders = leaving.map(({ pod }) => pod).filter(isPlaceholder)
+      mover.placeholders = leaving.map(({ pod }) => pod).filter((pod) => isPlaceholder(pod, facts.budgets))
       for (const resident of leaving) snapshot.move(resident, undefined)
       for (const pod of found.victims) taken.add(pod)
       snapshot.move(mover.resident, host)

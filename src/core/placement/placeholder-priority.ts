@@ -1,37 +1,50 @@
 /**
- * Keeps placeholders from preempting pods. A pod without a PriorityClass gets the cluster's default class, and with a
- * high default, a placeholder would take the place of other pods instead of waiting for a new node.
+ * Keeps placeholders from preempting pods. A pod without a PriorityClass gets the cluster's default class, or the
+ * priority 0. A placeholder would take the place of pods below that instead of waiting for a new node.
  */
 
 import type { PriorityClass, TrimmedPod } from '../../api/builtin/pod.ts'
 import { checkIn, fitsByPreemption, priorityOf, type Search } from './find-place.ts'
 import type { SchedulingFacts } from './model.ts'
-import { snapshotOf } from './snapshot.ts'
+import { harmlessPriority, isPlaceholder } from './preemption.ts'
+import { type Resident, snapshotOf } from './snapshot.ts'
 
-/** Returns the priority below which pods of this class preempt others. */
-const reachOf = ({ value = 0, preemptionPolicy }: PriorityClass): number => (preemptionPolicy === 'Never' ? 0 : value)
+/** Returns the priority below which pods of this class preempt others. Classes that harm no pod all have the same reach. */
+function reachOf(facts: SchedulingFacts, { value = 0, preemptionPolicy }: Partial<PriorityClass> = {}): number {
+  const harmless = harmlessPriority(facts)
+  return preemptionPolicy === 'Never' ? harmless : Math.max(harmless, value)
+}
+
+const defaultClass = ({ priorityClasses = [] }: SchedulingFacts): PriorityClass | undefined =>
+  priorityClasses.find(({ globalDefault }) => globalDefault)
 
 /**
- * Returns the class that placeholders name: the one that preempts least, if the cluster's default class preempts at all.
- * Kobe may not create a class. Those of negative value are no choice, because autoscalers may add no node for their pods.
+ * Returns the class that placeholders name: the one that preempts least, if they could preempt a pod without it. Kobe
+ * may not create a class. Those of negative value are no choice, because autoscalers may add no node for their pods.
  */
-export function placeholderClass({ priorityClasses = [] }: SchedulingFacts): PriorityClass | undefined {
-  if (!priorityClasses.some((one) => one.globalDefault && reachOf(one) > 0)) return undefined
-  return priorityClasses
-    .filter(({ value = 0 }) => value >= 0)
-    .sort((a, b) => reachOf(a) - reachOf(b) || (a.value ?? 0) - (b.value ?? 0))[0]
+export function placeholderClass(facts: SchedulingFacts): PriorityClass | undefined {
+  const byDefault = reachOf(facts, defaultClass(facts))
+  if (byDefault === harmlessPriority(facts)) return undefined
+  return (facts.priorityClasses ?? [])
+    .filter((one) => (one.value ?? 0) >= 0 && reachOf(facts, one) <= byDefault)
+    .sort((a, b) => reachOf(facts, a) - reachOf(facts, b) || (a.value ?? 0) - (b.value ?? 0))[0]
 }
 
 /**
  * Returns true if the pod's placeholder could preempt pods on an existing node. If the classes cannot be listed, the
- * default class is assumed to be the pod's own.
+ * default class is assumed to be the pod's own, unless that is negative.
  */
 export function placeholderPreempts(facts: SchedulingFacts, pod: TrimmedPod, search: Search): boolean {
-  const own = placeholderClass(facts)
-  const priority = facts.priorityClasses === undefined ? priorityOf(pod) : own && reachOf(own)
-  if (priority === undefined || priority <= 0) return false
+  const priority =
+    facts.priorityClasses === undefined
+      ? Math.max(0, priorityOf(pod))
+      : reachOf(facts, placeholderClass(facts) ?? defaultClass(facts))
+  if (priority <= harmlessPriority(facts)) return false
   const snapshot = snapshotOf(facts)
   const placeholder = { ...pod, spec: { ...pod.spec, priority, preemptionPolicy: 'PreemptLowerPriority' } }
   const check = checkIn(snapshot, placeholder, search)
-  return snapshot.hosts.some((host) => host.exists && fitsByPreemption(placeholder, host, check))
+  const isVictim = (one: Resident): boolean => priorityOf(one.pod) < priority && !isPlaceholder(one.pod, facts.budgets)
+  return snapshot.hosts.some(
+    (host) => host.exists && host.residents.some(isVictim) && fitsByPreemption(placeholder, host, check),
+  )
 }

@@ -8,8 +8,10 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { isDeleting } from '../../api/resource.ts'
+import { memoize } from '../../base/memoize.ts'
 import { budgetName, budgetsOf } from '../drain/budgets.ts'
 import { needsNewPlace } from '../drain/filters.ts'
+import { podFilter } from '../drain/pod.ts'
 import { podsByService, servicesOf } from '../drain/services.ts'
 import { UNSCHEDULABLE } from './filters.ts'
 import { checkIn, closeNodes, findPlace, fitsByPreemption, priorityOf, type Search, whyUnknown } from './find-place.ts'
@@ -26,8 +28,24 @@ interface Context {
   readonly taken: ReadonlySet<TrimmedPod>
 }
 
-/** Returns true for a pod of negative priority, which only reserves room and is meant to be preempted. */
-export const isPlaceholder = (pod: TrimmedPod): boolean => priorityOf(pod) < 0
+/**
+ * Returns true for a pod that only reserves room and is meant to be preempted. It has a negative priority, and no
+ * PodDisruptionBudget, which would show that somebody depends on it.
+ */
+export const isPlaceholder = (pod: TrimmedPod, budgets: readonly DisruptionBudget[] = []): boolean =>
+  priorityOf(pod) < 0 && budgetsOf(pod, budgets).length === 0
+
+const withNegativePriority = podFilter((pod) => priorityOf(pod) < 0)
+
+const lowestRealPod = memoize((facts: SchedulingFacts): TrimmedPod[] =>
+  withNegativePriority(facts.pods)
+    .filter((pod) => !isPlaceholder(pod, facts.budgets))
+    .sort((a, b) => priorityOf(a) - priorityOf(b))
+    .slice(0, 1),
+)
+
+/** Returns the highest priority, up to 0, with which a pod can preempt nothing but placeholders. */
+export const harmlessPriority = (facts: SchedulingFacts): number => Math.min(0, ...lowestRealPod(facts).map(priorityOf))
 
 export function findPreemption(
   context: Context,
@@ -44,7 +62,7 @@ export function findPreemption(
     const leaving = residentsToPreempt(facts, pod, host, check)
     const victims = leaving
       .map((one) => one.pod)
-      .filter((one) => !taken.has(one) && !isPlaceholder(one) && !isDeleting(one))
+      .filter((one) => !taken.has(one) && !isPlaceholder(one, facts.budgets) && !isDeleting(one))
     const highest = Math.max(...leaving.map((one) => priorityOf(one.pod)))
     return { host, leaving, victims, highest, budget: brokenBudget(context, victims) }
   })
@@ -65,8 +83,8 @@ export function victimsOfPod(
   pod: TrimmedPod,
   leaving: Iterable<string>,
 ): readonly TrimmedPod[] {
-  // A pod without a positive priority could preempt only placeholder pods of negative priority. Most pods return here.
-  if (priorityOf(pod) <= 0) return []
+  // Most pods return here.
+  if (priorityOf(pod) <= harmlessPriority(facts)) return []
   const snapshot = snapshotOf(facts)
   const search = { closed: closeNodes(snapshot, leaving, UNSCHEDULABLE), preferred: [], before: 0 }
   return snapshot.trial(() => {

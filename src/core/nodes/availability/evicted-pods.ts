@@ -117,7 +117,8 @@ export function newVictims(facts: RunFacts): TrimmedPod[] {
     isSuccessor(pod)
   return (facts.observed.preempted ?? [])
     .slice(-MAX_RECORDED)
-    .filter((victim) => !isPlaceholder(victim) && !stored.some(({ uid }) => uid === victim.metadata.uid))
+    .filter((victim) => !isPlaceholder(victim, facts.observed.scheduling?.budgets))
+    .filter((victim) => !stored.some(({ uid }) => uid === victim.metadata.uid))
     .filter((victim) =>
       [...podsOn(facts, nodeNameOf(victim)), ...unsettledPods(facts)].some((pod) => isPreemptor(victim, pod)),
     )

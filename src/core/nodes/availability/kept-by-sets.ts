@@ -8,7 +8,7 @@ import { memoizePair } from '../../../base/memoize.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { evictionOrder } from '../../drain/order.ts'
 import { priorityOf } from '../../placement/find-place.ts'
-import { victimsOfPod } from '../../placement/preemption.ts'
+import { harmlessPriority, victimsOfPod } from '../../placement/preemption.ts'
 import { isConfinedTo } from '../../placement/successor-fits.ts'
 import type { Problem } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
@@ -137,7 +137,9 @@ function pendingVictims(facts: RunFacts): TrimmedPod[] {
     // If the scheduler has nominated no node within `SCHEDULING_MS`, it is assumed to have decided against preemption.
     return !!isDisplaced && (!!pod.status?.nominatedNodeName || facts.now < createdAt(pod) + SCHEDULING_MS)
   }
+  const { scheduling } = facts.observed
+  const harmless = scheduling === undefined ? 0 : harmlessPriority(scheduling)
   return unsettledPods(facts)
-    .filter((pod) => priorityOf(pod) > 0 && mayStillPreempt(pod))
+    .filter((pod) => priorityOf(pod) > harmless && mayStillPreempt(pod))
     .flatMap((pod) => readyVictimsOf(facts, pod))
 }
