@@ -156,6 +156,10 @@ export const Annotation = {
   karpenterDoNotDisrupt: 'karpenter.sh/do-not-disrupt',
   /** Kobe sets this annotation on a Node in the same write as `karpenterDoNotDisrupt`, to record that it was Kobe who set that one. */
   karpenterGuardBy: `${GROUP}/karpenter-guard-by`,
+  /** Karpenter's own annotation, which keeps it from replacing an unhealthy Node. Its repairs ignore `karpenterDoNotDisrupt`. */
+  karpenterDoNotRepair: 'karpenter.sh/do-not-repair',
+  /** Kobe sets this annotation on a Node in the same write as `karpenterDoNotRepair`, to record that it was Kobe who set that one. */
+  repairGuardBy: `${GROUP}/repair-guard-by`,
   /** The ManagedCluster that keeps a Node cordoned, because a change by one of its operations has probably broken the node. */
   suspectedBy: `${GROUP}/suspected-by`,
   /** Set with `suspectedBy`: the taints, resources and unready DaemonSets of the Node before that change, with which a repair is compared. */

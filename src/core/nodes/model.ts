@@ -58,6 +58,8 @@ export interface NodeGuards {
   readonly scaleDown: Cordon
   /** Who has set Karpenter's `do-not-disrupt` annotation. The field is absent if Karpenter does not manage the node. */
   readonly karpenter?: Cordon | undefined
+  /** Who has set Karpenter's `do-not-repair` annotation. The field is absent if Karpenter does not manage the node. */
+  readonly repair?: Cordon | undefined
   /** The time at which Kobe excluded the node from load balancers, in epoch milliseconds. */
   readonly excludedAt?: number | undefined
   /** What the node waits for before it returns to the load balancers: the UIDs of DaemonSets, `NODE_CHECKS` or `UNCORDON`. */

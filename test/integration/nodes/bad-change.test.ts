@@ -256,9 +256,11 @@ test('no eviction relies on a watch that has fallen silent, and the result names
     expect([verdicts, status().gaps.items]).toEqual([[], undefined])
   }))
 
-test("a node of Karpenter is guarded from its cordon to the end, and a user's own annotation stays", () =>
+test.each([
+  [Annotation.karpenterDoNotDisrupt, ['worker-2']],
+  [Annotation.karpenterDoNotRepair, []],
+])("a node of Karpenter has %s from its cordon to the end, and a user's own annotation stays", (guard, undone) =>
   inCluster({}, async ({ api, operate }) => {
-    const guard = Annotation.karpenterDoNotDisrupt
     const labels = { 'karpenter.sh/nodepool': 'default' }
     api.patch(NODES, { name: 'worker-1' }, { metadata: { labels } })
     api.patch(NODES, { name: 'worker-2' }, { metadata: { labels, annotations: { [guard]: 'true' } } })
@@ -266,11 +268,12 @@ test("a node of Karpenter is guarded from its cordon to the end, and a user's ow
     api.listeners.push(({ object: { metadata, spec } }) => {
       if (metadata.name === 'worker-1' && spec?.unschedulable) whileCordoned.add(metadata.annotations[guard])
     })
-    expect([(await operate()).undone, [...whileCordoned]]).toEqual([['worker-2'], ['true']])
+    expect([(await operate()).undone, [...whileCordoned]]).toEqual([undone, ['true']])
     expect(api.all(NODES).flatMap(({ metadata }) => (metadata.annotations[guard] ? metadata.name : []))).toEqual([
       'worker-2',
     ])
-  }))
+  }),
+)
 
 test('a repeat waits for the pod that crashed on the suspect node, as for any other', async () => {
   const busy = { kind: 'Deployment', script: { 'ready-delay': '70s' }, turnsOver: true } as const

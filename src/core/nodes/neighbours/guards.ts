@@ -8,6 +8,7 @@
  * - `scaleDown` keeps the cluster autoscaler from removing the node although it is empty. It normally lasts until the
  *   operation ends. A suspect node keeps it, and so does one that a retirement with `--make-room` has emptied.
  * - `karpenter` does the same for Karpenter, which ignores both the cordon and the cluster autoscaler's annotation.
+ * - `repair` keeps Karpenter from replacing the node as unhealthy, for example while it builds a driver.
  *
  * A guard is set only if it is absent, and in the same write as an annotation that records it as Kobe's. Kobe removes
  * only its own guards.
@@ -29,7 +30,7 @@ import { nodeChecks } from '../state/checks.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import type { NextStep } from '../state/step-view.ts'
 
-export const AUTOSCALER_GUARDS: readonly Guard[] = ['scaleDown', 'karpenter']
+export const AUTOSCALER_GUARDS: readonly Guard[] = ['scaleDown', 'karpenter', 'repair']
 const GUARDS: readonly Guard[] = ['loadBalancers', ...AUTOSCALER_GUARDS]
 const KARPENTER_POOL = 'karpenter.sh/nodepool'
 
@@ -37,6 +38,7 @@ const RECORDS = {
   loadBalancers: Annotation.excludedAt,
   scaleDown: Annotation.scaleDownDisabledBy,
   karpenter: Annotation.karpenterGuardBy,
+  repair: Annotation.repairGuardBy,
 }
 
 type Entries<Value> = Readonly<Record<string, Value>>
@@ -53,8 +55,10 @@ export function guardsOf({ metadata: { labels = {}, annotations = {} }, spec }: 
   return {
     loadBalancers: owner(labels[Label.excludeFromLoadBalancers], RECORDS.loadBalancers),
     scaleDown: owner(annotations[Annotation.scaleDownDisabled], RECORDS.scaleDown),
-    karpenter:
-      KARPENTER_POOL in labels ? owner(annotations[Annotation.karpenterDoNotDisrupt], RECORDS.karpenter) : undefined,
+    ...(KARPENTER_POOL in labels && {
+      karpenter: owner(annotations[Annotation.karpenterDoNotDisrupt], RECORDS.karpenter),
+      repair: owner(annotations[Annotation.karpenterDoNotRepair], RECORDS.repair),
+    }),
     excludedAt: parseTimestamp(annotations[Annotation.excludedAt]),
     excludedFor: excludedFor === UNCORDON && !spec?.unschedulable ? undefined : excludedFor?.split(','),
   }
@@ -77,6 +81,8 @@ export function renderGuards({ add = [], remove = [], excludeFor }: GuardChange,
       ...entry('scaleDown', Annotation.scaleDownDisabledBy, OPERATOR_NAME),
       ...entry('karpenter', Annotation.karpenterDoNotDisrupt, 'true'),
       ...entry('karpenter', Annotation.karpenterGuardBy, OPERATOR_NAME),
+      ...entry('repair', Annotation.karpenterDoNotRepair, 'true'),
+      ...entry('repair', Annotation.repairGuardBy, OPERATOR_NAME),
     },
   }
 }

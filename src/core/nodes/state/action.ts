@@ -31,7 +31,7 @@ interface OfMachine {
   readonly machineId: string
 }
 
-export type Guard = 'loadBalancers' | 'scaleDown' | 'karpenter'
+export type Guard = 'loadBalancers' | 'scaleDown' | 'karpenter' | 'repair'
 
 /**
  * The protections (`guards.ts`) that a write adds to or removes from a Node: exclusion from load balancers, and

@@ -18,11 +18,11 @@ const TAINT_OF_CONDITION: Readonly<Record<string, string>> = {
 }
 
 /**
- * Matches the taints with which autoscalers and termination handlers announce that they will remove a node. They are
- * not blamed on a change.
+ * Matches the taints with which autoscalers and termination handlers announce that they will remove or reboot a node.
+ * They are not blamed on a change.
  */
 const LEAVING_TAINT =
-  /(Of|By)ClusterAutoscaler$|^karpenter\.sh\/disrupt(ed|ion)$|^aws-node-termination-handler\/|^cloud\.google\.com\/impending-node-termination$/
+  /(Of|By)ClusterAutoscaler$|^karpenter\.sh\/(disrupted|disruption|rebooting)$|^aws-node-termination-handler\/|^cloud\.google\.com\/impending-node-termination$/
 
 /** The taints with which the cluster autoscaler and Karpenter mark a node whose removal they have begun. */
 const REMOVAL_TAINTS: readonly string[] = [
