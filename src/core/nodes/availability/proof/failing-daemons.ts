@@ -28,8 +28,8 @@ import {
   podsOfDaemon,
   problemOfDaemons,
 } from '../daemons.ts'
-import { failureOf, hasCrashedBefore, isFlapping, isUnready } from '../pod-health.ts'
-import { isLive, isNodeDown, nodeNameOf, podsOfController } from '../workloads.ts'
+import { createdAt, failureOf, hasCrashedBefore, isFlapping, isUnready } from '../pod-health.ts'
+import { isLive, isNodeDown, nodeNameOf, podsOfController, REVISION_HASH } from '../workloads.ts'
 import { lateReplacements, targetNodes } from './targets.ts'
 
 /** Returns true once the node's change is complete. While a command or an upgrade still runs, its agents may well fail. */
@@ -62,6 +62,22 @@ function failsEverywhere(facts: RunFacts, { metadata }: DaemonSet): boolean {
     !targetNodes(facts).has(node) && !isNodeDown(facts, node) && !changedNodes(facts).some(({ name }) => name === node)
   const others = podsOfController(facts, metadata.uid).filter((pod) => isLive(pod) && isUnchanged(nodeNameOf(pod)))
   return others.length > 0 && others.every((pod) => isUnready(pod, facts.now) || isFlapping(pod, facts.now))
+}
+
+/**
+ * Returns true if the node's pod comes from an edit of the DaemonSet that works on no other node. A rolling update stops
+ * at its first failing pod, so the other nodes keep their working pods whether or not the edit is sound.
+ */
+function hasUntriedEdit(facts: RunFacts, lost: LostDaemon): boolean {
+  const revisionOf = ({ metadata }: TrimmedPod): string | undefined => metadata.labels?.[REVISION_HASH]
+  const [own] = podsOfDaemon(facts, lost)
+  if (own === undefined) return false
+  const { same = [], other = [] } = Object.groupBy(
+    podsOfController(facts, lost.set.metadata.uid).filter(isLive),
+    (pod) => (revisionOf(pod) === revisionOf(own) ? 'same' : 'other'),
+  )
+  const isNewer = other.some((pod) => createdAt(pod) <= createdAt(own))
+  return isNewer && same.every((pod) => isUnready(pod, facts.now) || isFlapping(pod, facts.now))
 }
 
 /** Returns the DaemonSets that are not Ready on a changed or new node. A node that has just joined may have no pod yet. */
@@ -134,6 +150,9 @@ export function brokenDaemons(facts: RunFacts, patienceMs: number, isOverdue: (n
     return failing(facts).includes(lost) && podsOfDaemon(facts, lost).some((pod) => hasFailedSince(facts, pod, since))
   }
   return lostAfterChange(facts).filter(
-    (lost) => (hasLasted(lost) || isOverdue(lost.node.name)) && !failsEverywhere(facts, lost.set),
+    (lost) =>
+      (hasLasted(lost) || isOverdue(lost.node.name)) &&
+      !failsEverywhere(facts, lost.set) &&
+      !hasUntriedEdit(facts, lost),
   )
 }
