@@ -77,63 +77,81 @@ const FIXED = [
 ] as const
 
 const NodeOperationSpecSchema = withRules(
-  object('The requested operation. Only `cancel`, `supersededBy` and `settingsStored` can be set later.', {
-    type: choice(OPERATION_TYPES, 'Operation type.'),
-    clusterRef: object('The ManagedCluster, in the same namespace.', {
-      name: name('Name of the ManagedCluster.', { maxLength: 253 }),
-    }),
-    strategy: optional(
-      choice(
-        STRATEGIES,
-        'How settings are applied: by restarting nodes or by replacing them. Default: restart, if the provider supports it.',
+  object(
+    'The requested operation. Only `cancel`, `stopWaiting`, `supersededBy` and `settingsStored` can be set later.',
+    {
+      type: choice(OPERATION_TYPES, 'Operation type.'),
+      clusterRef: object('The ManagedCluster, in the same namespace.', {
+        name: name('Name of the ManagedCluster.', { maxLength: 253 }),
+      }),
+      strategy: optional(
+        choice(
+          STRATEGIES,
+          'How settings are applied: by restarting nodes or by replacing them. Default: restart, if the provider supports it.',
+        ),
       ),
-    ),
-    maxUnavailable: optional(
-      amount('Overrides how many workers per group may be unavailable at once: a number or a percentage.'),
-    ),
-    allowLastWorker: defaulted(flag("Allow taking down the cluster's only worker, which causes downtime."), false),
-    orderBy: optional(OrderBySchema),
-    selector: optional(NodeSelectorSchema),
-    groups: optional(
-      list('Limits a Rollout to the nodes of these groups.', name('A group name or a node type.', { maxLength: 63 }), {
-        minItems: 1,
-        maxItems: 64,
-      }),
-    ),
-    overrides: optional(OverridesSchema),
-    restart: optional(RestartSchema),
-    ...REPLACE_FIELDS,
-    supersededBy: optional(
-      name('The operation that takes over. The old operation finishes its nodes in progress and ends as Superseded.', {
-        maxLength: 253,
-      }),
-    ),
-    settingsStored: defaulted(
-      flag(
-        'If false, the operation locks the cluster but changes no node yet. The requester stores the new settings in the ManagedCluster, and then sets this field to true.',
+      maxUnavailable: optional(
+        amount('Overrides how many workers per group may be unavailable at once: a number or a percentage.'),
       ),
-      true,
-    ),
-    cancel: defaulted(flag('Stops the operation once the nodes in progress are finished.'), false),
-    version: optional(
-      name('The Kubernetes version to upgrade to. With strategy Replace, nodes on an older version are replaced too.', {
-        maxLength: 64,
-      }),
-    ),
-    allowApiDowntime: optional(
-      flag('Allows upgrading a control plane that has too few nodes to keep the API available during the upgrade.'),
-    ),
-    allowRemovedApis: optional(flag("Skips an Upgrade's check for APIs that the target version no longer serves.")),
-    allowNewTarget: optional(flag('Lets `version` replace the target of an unfinished upgrade.')),
-    group: optional(name('The worker group to scale. Required with `size` if there are several.', { maxLength: 63 })),
-    size: optional(count('For a Scale: the desired number of workers in the group.', { minimum: 1 })),
-    nodes: optional(
-      list('For a Scale: names of the workers to remove.', name('One name.', { maxLength: 253 }), {
-        minItems: 1,
-        maxItems: 512,
-      }),
-    ),
-  }),
+      allowLastWorker: defaulted(flag("Allow taking down the cluster's only worker, which causes downtime."), false),
+      orderBy: optional(OrderBySchema),
+      selector: optional(NodeSelectorSchema),
+      groups: optional(
+        list(
+          'Limits a Rollout to the nodes of these groups.',
+          name('A group name or a node type.', { maxLength: 63 }),
+          {
+            minItems: 1,
+            maxItems: 64,
+          },
+        ),
+      ),
+      overrides: optional(OverridesSchema),
+      restart: optional(RestartSchema),
+      ...REPLACE_FIELDS,
+      supersededBy: optional(
+        name(
+          'The operation that takes over. The old operation finishes its nodes in progress and ends as Superseded.',
+          {
+            maxLength: 253,
+          },
+        ),
+      ),
+      settingsStored: defaulted(
+        flag(
+          'If false, the operation locks the cluster but changes no node yet. The requester stores the new settings in the ManagedCluster, and then sets this field to true.',
+        ),
+        true,
+      ),
+      cancel: defaulted(flag('Stops the operation once the nodes in progress are finished.'), false),
+      stopWaiting: optional(
+        flag(
+          'Together with `cancel`, ends the wait for a node that does not come back or join. That node stays out of service.',
+        ),
+      ),
+      version: optional(
+        name(
+          'The Kubernetes version to upgrade to. With strategy Replace, nodes on an older version are replaced too.',
+          {
+            maxLength: 64,
+          },
+        ),
+      ),
+      allowApiDowntime: optional(
+        flag('Allows upgrading a control plane that has too few nodes to keep the API available during the upgrade.'),
+      ),
+      allowRemovedApis: optional(flag("Skips an Upgrade's check for APIs that the target version no longer serves.")),
+      allowNewTarget: optional(flag('Lets `version` replace the target of an unfinished upgrade.')),
+      group: optional(name('The worker group to scale. Required with `size` if there are several.', { maxLength: 63 })),
+      size: optional(count('For a Scale: the desired number of workers in the group.', { minimum: 1 })),
+      nodes: optional(
+        list('For a Scale: names of the workers to remove.', name('One name.', { maxLength: 253 }), {
+          minItems: 1,
+          maxItems: 512,
+        }),
+      ),
+    },
+  ),
   [
     ...FIXED.map(fixed),
     {

@@ -698,6 +698,10 @@ export type Operations = {
       /** Name of the operation. */
       name: string
     }
+    query?: {
+      /** Also end the wait for a node that does not come back or join. That node stays out of service. */
+      stopWaiting?: 'true' | 'false'
+    }
     answer: Operation
   }
   /** Follow an operation. */

@@ -10,7 +10,7 @@ import { requireVerbs, verbsFor } from '../auth/cluster-access.ts'
 import { beginOperation } from '../operations/begin-operation.ts'
 import { createOperation } from '../operations/create-operation.ts'
 import type { OperationRequest } from '../operations/operation-request.ts'
-import { cancelOperation } from '../operations/operation-writes.ts'
+import { cancelOperation, endWait } from '../operations/operation-writes.ts'
 import type { ClusterServices } from './cluster-services.ts'
 import { visibleCluster } from './find-cluster.ts'
 import { recordChange } from './record-change.ts'
@@ -35,6 +35,7 @@ export async function cancelAsCaller(
   services: ClusterServices,
   request: FastifyRequest,
   operation: NodeOperation,
+  stopWaiting = false,
 ): Promise<NodeOperation> {
   const { clusterRef, type } = operation.spec
   const principal = services.sessions.principalOf(request)
@@ -42,7 +43,7 @@ export async function cancelAsCaller(
   const cancelled = await cancelOperation(services, operation, `asked for by ${principal.identity}`)
   const { name } = operation.metadata
   recordChange(services, request, { ManagedCluster: clusterRef.name, NodeOperation: name, change: 'cancel' })
-  return cancelled
+  return stopWaiting ? await endWait(services, cancelled) : cancelled
 }
 
 export async function storeAsCaller(

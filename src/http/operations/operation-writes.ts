@@ -1,4 +1,4 @@
-/** Sets `spec.cancel` and `spec.settingsStored` of a NodeOperation. Each only ever changes to true, so the writes are idempotent. */
+/** Sets `cancel`, `stopWaiting` and `settingsStored` in a NodeOperation's spec. Each only changes to true, so the writes are idempotent. */
 
 import type { ObjectMeta } from '../../api/resource.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
@@ -27,6 +27,13 @@ export const cancelOperation = (services: Stores, operation: NodeOperation, why:
   })
 
 /**
+ * Tells a cancelled operation to stop waiting for nodes that do not come back or join.
+ * @throws ApiError `operation_not_found` or `operation_ended`, or `conflict_retryable` after too many conflicts.
+ */
+export const endWait = (services: Stores, operation: NodeOperation): Promise<NodeOperation> =>
+  setTrue(services, operation, { field: 'stopWaiting' })
+
+/**
  * Tells an operation that its settings are stored on the cluster, so that it may proceed.
  * @throws ApiError `operation_not_found` or `operation_ended`, or `conflict_retryable` after too many conflicts.
  */
@@ -34,7 +41,7 @@ export const confirmSettings = (services: Stores, operation: NodeOperation): Pro
   setTrue(services, operation, { field: 'settingsStored' })
 
 interface Change {
-  readonly field: 'cancel' | 'settingsStored'
+  readonly field: 'cancel' | 'stopWaiting' | 'settingsStored'
   readonly annotations?: Readonly<Record<string, string>>
 }
 

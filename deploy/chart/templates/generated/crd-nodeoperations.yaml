@@ -37,7 +37,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: The requested operation. Only `cancel`, `supersededBy` and `settingsStored` can be set later.
+              description: The requested operation. Only `cancel`, `stopWaiting`, `supersededBy` and `settingsStored` can be set later.
               type: object
               properties:
                 type:
@@ -256,6 +256,9 @@ spec:
                   description: Stops the operation once the nodes in progress are finished.
                   type: boolean
                   default: false
+                stopWaiting:
+                  description: Together with `cancel`, ends the wait for a node that does not come back or join. That node stays out of service.
+                  type: boolean
                 version:
                   description: The Kubernetes version to upgrade to. With strategy Replace, nodes on an older version are replaced too.
                   minLength: 1

@@ -14,7 +14,7 @@ import { hasRemarks, phaseText } from './operation-view.ts'
 import { createPresenter } from './presenter.ts'
 
 export interface Watched {
-  readonly operation: Pick<OperationView, 'name' | 'cluster' | 'type'>
+  readonly operation: Pick<OperationView, 'name' | 'cluster' | 'type'> & { readonly cancelRequested?: boolean }
   readonly timeoutMs: number | undefined
   /** The warnings that were already printed with the plan, and are not repeated. */
   readonly forecast?: readonly OperationNote[] | undefined
@@ -113,9 +113,12 @@ export function printResult(
   printGaps(output, ended)
 }
 
+export const secondCancel = (cluster: string): string =>
+  `a second \`kobe node cancel ${cluster}\` ends the wait for a node that does not come back or join`
+
 /** Returns a sentence that tells the user that the operation continues, and how to watch or cancel it. */
-export const goesOn = ({ cluster, name }: Watched['operation']): string =>
-  `${name} goes on: \`kobe node status ${cluster} --follow\` watches it, \`kobe node cancel ${cluster}\` ends it`
+export const goesOn = ({ cluster, name, cancelRequested }: Watched['operation']): string =>
+  `${name} goes on: \`kobe node status ${cluster} --follow\` watches it, ${cancelRequested ? secondCancel(cluster) : `\`kobe node cancel ${cluster}\` ends it`}`
 
 function withWayOn(error: unknown, operation: Watched['operation']): unknown {
   if (!(error instanceof KobeError) || !['timeout', 'unreachable'].includes(error.code)) return error

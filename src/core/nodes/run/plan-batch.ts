@@ -20,9 +20,10 @@ import type { Note } from '../../plan.ts'
 import { preflight } from '../batches/preflight.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import type { ClusterNode } from '../model.ts'
+import { stopsWaiting, waitEnded } from '../state/cancellation.ts'
 import { isStaying } from '../state/node-progress.ts'
 import { allOf, type Problem } from '../state/problem.ts'
-import { deadlineOf, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
+import { deadlineOf, isServing, isStopped, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { failStep, isEnding, type NextStep, type StepView, withoutSkipping, withStep } from '../state/step-view.ts'
 import { blamedNodes } from '../state/suspect.ts'
@@ -43,7 +44,10 @@ export function planBatch(facts: RunFacts, batch: Batch, course: Course): Step {
   const pause = planned.some(({ beforeStop }) => beforeStop) ? pauses() : []
   const views = planned.map((view) => {
     const next = interrupted({ facts, course, views: planned, pause }, view)
-    return next ?? held(withCause(withDeadline(facts, course, view, pause), pauses, view), pause, supply)
+    return (
+      next ??
+      held(withCause(givenUp(facts, view) ?? withDeadline(facts, course, view, pause), pauses, view), pause, supply)
+    )
   })
   const pass: Pass = { facts, batch, course, supply, pause, views }
   const judged = judgeFailure(facts, batch, views)
@@ -97,6 +101,22 @@ function pausesOf({ facts, batch, course, supply, views }: Omit<Pass, 'pause'>):
     ...(course.pauses?.(facts, batch, views) ??
       preflight(facts, membersOf(views.filter(({ settled, entry }) => !settled || entry.failed)))),
   ]
+}
+
+const COMING_BACK: ReadonlySet<NextStep['step']> = new Set(['Starting', 'Restoring', 'Restarting', 'Upgrading'])
+
+/**
+ * Fails a node whose return a second cancel no longer waits for. A machine that Kobe has stopped is still started first,
+ * and an upgrade on a working node still finishes, so that an impatient user leaves no sound node half changed.
+ */
+function givenUp(facts: RunFacts, view: StepView): StepView | undefined {
+  const { entry, member, step, waits, forPods } = view
+  if (!stopsWaiting(facts.observed) || waits === undefined || isStaying(entry)) return undefined
+  const isAway = member !== undefined && !isServing(member) && !isStopped(member)
+  if (step !== 'Verifying' && !(isAway && COMING_BACK.has(step))) return undefined
+  // With this reason, a node that is back without its DaemonSet pods stays out of the load balancers.
+  const { reason, message } = waitEnded(waits, forPods ? NodeReason.DaemonSetsNotReady : undefined)
+  return withStep(view, failStep(reason, message))
 }
 
 /** Fails a node that has passed its deadline, at whatever step it is. */

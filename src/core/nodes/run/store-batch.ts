@@ -9,6 +9,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import { withChanged } from '../availability/proof/soak-record.ts'
 import { notRestartedAfter } from '../limits/not-restarted.ts'
+import { stopsWaiting, waitEnded } from '../state/cancellation.ts'
 import { isOfEarlierPart } from '../state/command.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import { hookNamespaces } from '../state/hooks.ts'
@@ -69,8 +70,15 @@ function dueAgain({ facts, batch, views }: Pass): StepView[] {
   return mayRejoin ? views.filter(({ entry, settled }) => settled && entry.withdrawn) : []
 }
 
+/** Returns a problem once the batch no longer waits for the new machines that it lacks. */
+function lateSupply(facts: RunFacts, { waits }: Supply): Problem | undefined {
+  if (waits === undefined) return undefined
+  if (facts.now >= deadlineOf(facts)) return notDoneInTime(facts, waits)
+  return stopsWaiting(facts.observed) ? waitEnded(waits) : undefined
+}
+
 function isOver({ facts, supply, views }: Pass): boolean {
-  const awaitsSupply = supply.waits !== undefined && !(isStopping(facts) && facts.now >= deadlineOf(facts))
+  const awaitsSupply = supply.waits !== undefined && !(isStopping(facts) && lateSupply(facts, supply))
   return !awaitsSupply && views.every((view) => view.settled || hasLeft(view))
 }
 
@@ -79,9 +87,7 @@ function failureOf({ facts, views, supply }: Pass): Problem | undefined {
   const [own] = views.flatMap(({ entry, change: { failed } = {} }) =>
     failed === undefined ? [] : storedAs(failed, `${entry.name}: ${failed.message}`),
   )
-  const late =
-    supply.waits !== undefined && facts.now >= deadlineOf(facts) ? notDoneInTime(facts, supply.waits) : undefined
-  return supply.failure ?? own ?? late
+  return supply.failure ?? own ?? lateSupply(facts, supply)
 }
 
 /**

@@ -13,7 +13,7 @@ import type { ClusterNode } from '../model.ts'
 import type { NewMachine } from '../provider-facts.ts'
 import { askProvider, terminateMachine } from '../run/machine-step.ts'
 import { isProviderAction, lastFailure, type NodeAction, nodeFence, type ProviderAction } from '../state/action.ts'
-import { cancellation, isCancelled } from '../state/cancellation.ts'
+import { cancellation, isCancelled, stopsWaiting } from '../state/cancellation.ts'
 import { isAlive, scalingGroupOf } from '../state/ledger.ts'
 import { end, succeed } from '../state/outcome.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
@@ -189,11 +189,13 @@ function endAborted(facts: RunFacts, scale: ScaleTarget, aborted: Abort, remaini
 /**
  * Returns true while the cleanup of an aborted scale-up should continue. Past the deadline, as after a long outage of
  * the operator, it still sends untried requests and awaits terminations, unless the operation is being deleted.
+ * After a second cancel, it only sends untried requests.
  */
 function keepsTrying(facts: RunFacts, scale: ScaleTarget, actions: readonly NodeAction[]): boolean {
   const { observed } = facts
-  if (!isOverdue(facts, scale)) return true
   const isUntried = (action: NodeAction) => !isProviderAction(action) || lastFailure(observed, action) === undefined
+  if (stopsWaiting(observed)) return actions.some(isUntried)
+  if (!isOverdue(facts, scale)) return true
   const isTerminating = notJoined(facts, scale).some(({ machine }) => machine?.state === 'Terminating')
   return observed.operation.metadata.deletionTimestamp === undefined && (isTerminating || actions.some(isUntried))
 }

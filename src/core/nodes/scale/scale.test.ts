@@ -190,6 +190,23 @@ describe('scale-up', () => {
     expect(pass(added, { joined: ['w4'] }, LATE)).toMatchObject(stores({ scale: { aborted } }))
     expect(pass(added, { joined: ['w4'], aborted }).actions).toMatchObject([{ kind: 'TerminateMachine', node: 'w5' }])
   })
+
+  test('a second cancel still terminates what did not join, but does not wait for that', () => {
+    const progress = { ...scale, aborted: { reason: 'Cancelled', message: 'cancelled' } }
+    const plan = (state: 'Running' | 'Terminating', stopWaiting: boolean) =>
+      planNodeOperation(
+        heldNodes([...existing, aMember('w4', { node: null, machine: { state } })], {
+          lock: { type: 'Scale', wanted: [], scale: { ...progress, removingSince: formatTimestamp(T0) } },
+          operation: { type: 'Scale', size: 5, cancel: true, stopWaiting },
+        }),
+        T0,
+      )
+    expect(plan('Running', true).actions).toMatchObject([{ kind: 'TerminateMachine', node: 'w4' }])
+    expect(plan('Terminating', false).actions).toEqual([])
+    expect(plan('Terminating', true)).toMatchObject(
+      stores({ outcome: { phase: 'Failed', message: expect.stringContaining('could not clean up: w4') } }),
+    )
+  })
 })
 
 test('a Scale settles what a rotation left open in its own group only', () => {

@@ -6,12 +6,22 @@
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { NodesObserved } from '../model.ts'
+import type { Problem } from './problem.ts'
 import type { Step } from './step.ts'
 
 export const isCancelled = ({ cluster, operation: { spec, metadata } }: NodesObserved): boolean =>
   spec.cancel ||
   spec.supersededBy !== undefined ||
   (metadata.deletionTimestamp ?? cluster.metadata.deletionTimestamp) !== undefined
+
+/** Returns true after a second cancel, which ends the wait for nodes that do not come back or join. */
+export const stopsWaiting = ({ operation: { spec } }: NodesObserved): boolean =>
+  spec.cancel && spec.stopWaiting === true
+
+export const waitEnded = (what: string, reason: NodeReason = NodeReason.NodeTimeout): Problem => ({
+  reason,
+  message: `a second cancel ended the wait: ${what}`,
+})
 
 /** Returns true if the operation is stopping only to make way for a newer one, which will work on the same nodes. */
 export const isSuperseded = ({ cluster, operation: { spec } }: NodesObserved): boolean =>

@@ -155,6 +155,15 @@ describe('POST /v1/operations/:name/cancel', () => {
     expect(await cancel()).toMatchObject({ status: 409, body: { reason: 'operation_ended' } })
   })
 
+  it.each([
+    ['', undefined],
+    ['?stopWaiting=true', true],
+  ])('with the query "%s", stores stopWaiting: %s', async (query, stopWaiting) => {
+    await world.call('POST', `/v1/operations/${name}/cancel${query}`, undefined, as(TOKEN))
+    const { spec } = await world.kube.get(NODE_OPERATIONS, ref())
+    expect([spec.cancel, spec.stopWaiting]).toEqual([true, stopWaiting])
+  })
+
   it('requires the same verb as creating the operation', async () => {
     const { status, body } = await cancel('token-of-looker')
     expect([status, body.reason]).toEqual([403, 'cluster_forbidden'])

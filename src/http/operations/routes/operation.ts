@@ -2,7 +2,7 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { optional, text } from '../../../api/field.ts'
+import { choice, optional, text } from '../../../api/field.ts'
 import { hasEnded } from '../../../core/nodes/state/operation.ts'
 import { cancelAsCaller } from '../../clusters/caller-actions.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
@@ -20,6 +20,15 @@ export const OperationParams = Type.Object({ name: text('Name of the operation.'
 type Params = Static<typeof OperationParams>
 const WaitQuery = Type.Object({
   wait: optional(text('Wait up to this long (at most `60s`) for the operation to end.')),
+})
+
+const CancelQuery = Type.Object({
+  stopWaiting: optional(
+    choice(
+      ['true', 'false'],
+      'Also end the wait for a node that does not come back or join. That node stays out of service.',
+    ),
+  ),
 })
 
 export const operationRoute = routeSchemas({
@@ -53,8 +62,9 @@ const CANCEL_SCHEMA = operationRoute('cancelOperation', {
   summary: 'Cancel an operation after the nodes in progress',
   description:
     'The caller needs the same verb as for starting the operation. Repeating the request has no further effect.',
+  querystring: CancelQuery,
   response: { 202: OperationView },
-  errors: ['cluster_forbidden', 'operation_ended', 'conflict_retryable'],
+  errors: ['invalid_request', 'cluster_forbidden', 'operation_ended', 'conflict_retryable'],
 })
 
 type OperationRequest = FastifyRequest<{ Params: Params; Querystring: Static<typeof WaitQuery> }>
@@ -100,12 +110,12 @@ export function operationRoutes(app: FastifyInstance, services: ClusterServices,
       )
     },
   )
-  app.post<{ Params: Params }>(
+  app.post<{ Params: Params; Querystring: Static<typeof CancelQuery> }>(
     '/v1/operations/:name/cancel',
     { ...options, schema: CANCEL_SCHEMA },
     async (request, reply) => {
       const found = await visible(request)
-      const cancelled = await cancelAsCaller(services, request, found)
+      const cancelled = await cancelAsCaller(services, request, found, request.query.stopWaiting === 'true')
       return reply.status(202).send(operationView(cancelled, deps.clock.now()))
     },
   )

@@ -168,6 +168,20 @@ demo: Rollout rollout-1 has succeeded, 2/2 done
   })
 })
 
+test.each([
+  [false, false, 'a second `kobe node cancel demo` ends the wait'],
+  [true, true, 'no longer waits for nodes'],
+])(
+  'node cancel of an operation with cancelRequested=%s sends stopWaiting: %s',
+  async (cancelRequested, sends, words) => {
+    const path = `/v1/operations/${OPERATION_NAME}`
+    bench.answers[`GET ${path}`] = json(200, { ...OPERATION, cancelRequested })
+    const { code, stdout } = await bench.kobe('node', 'cancel', 'demo')
+    expect([code, stdout]).toEqual([0, expect.stringContaining(words)])
+    expect(bench.sent(`POST ${path}/cancel`).map(({ query }) => query.has('stopWaiting'))).toEqual([sends])
+  },
+)
+
 describe('what is refused', () => {
   test.each([
     ['another operation holds the cluster', [409, 'cluster_busy'], 11, 'kobe node cancel demo'],
