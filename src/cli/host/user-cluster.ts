@@ -8,6 +8,7 @@ import { KUBECTL_PATIENCE } from '../../kube/client/kube-client.ts'
 import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
 import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 import { isKubeError, type KubeErrorCode } from '../../kube/errors.ts'
+import { createServerClock, type ServerClock } from '../../kube/server-clock.ts'
 import type { ClusterChoice } from '../commands/node/kubeconfig-options.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
@@ -16,6 +17,8 @@ import { connectWith, explainingKubeconfig } from './connect-host.ts'
 export interface UserCluster {
   readonly client: ClosableKubeClient
   readonly credentials: KubeClientOptions
+  /** The API server's clock, from the first response on. Use it for every time that is stored in the cluster or compared with one. */
+  readonly clock: ServerClock
   readonly context: string
   /** The API server's URL, without any user name and password, so that it is safe to print. */
   readonly server: string
@@ -46,10 +49,11 @@ export function connectUserCluster(
   return explainingKubeconfig('name a kubeconfig that works with kubectl: --kubeconfig FILE', () => {
     const { context, ...source } = sourceOf(choice)
     const credentials = { ...source, console: { isInteractive: ask !== undefined, signal } }
-    const client = connectWith({ ...credentials, patience: KUBECTL_PATIENCE })
+    const clock = createServerClock()
+    const client = connectWith({ ...credentials, patience: KUBECTL_PATIENCE, serverClock: clock })
     signal.addEventListener('abort', client.close, { once: true })
     const { origin, pathname } = new URL(client.server)
-    return { client, credentials, context, server: origin + pathname.replace(/\/$/, '') }
+    return { client, credentials, clock, context, server: origin + pathname.replace(/\/$/, '') }
   })
 }
 

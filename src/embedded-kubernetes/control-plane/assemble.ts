@@ -144,7 +144,7 @@ function createCore(
       StorageObjectInUseProtection: podsRun,
       ...admissionPlugins,
     },
-    now: () => Date.now(),
+    now: options.now ?? (() => Date.now()),
     onError,
   }
 }

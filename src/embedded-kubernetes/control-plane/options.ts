@@ -99,6 +99,8 @@ export interface ControlPlaneOptions {
    * gets a 410. The default is 1024.
    */
   readonly watchHistory?: number
+  /** Returns the time for timestamps in objects, in epoch milliseconds. The default is this machine's clock. */
+  readonly now?: () => number
   /** Called with errors that no response can report, such as a failure of the garbage collector. By default they are ignored. */
   readonly onError?: (error: unknown, context: string) => void
 }

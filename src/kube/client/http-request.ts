@@ -31,6 +31,8 @@ export interface HttpAnswer {
   readonly retryAfterSeconds?: number
   /** The values of all `Warning` headers, joined with commas. */
   readonly warning?: string
+  /** The `Date` header, which is the server's time. */
+  readonly date?: string
 }
 
 type Headers = Readonly<Record<string, string | string[] | undefined>>
@@ -99,6 +101,7 @@ export function plainAnswer(status: number, headers: Headers, text: string): Htt
     text,
     retryAfterSeconds: retryAfter,
     warning: headers['warning']?.toString(),
+    date: headers['date']?.toString(),
   })
 }
 

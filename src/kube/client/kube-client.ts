@@ -8,6 +8,7 @@ import { ProxyError, proxyFor } from '../../net/proxy.ts'
 import { PROXY_SCHEMES } from '../../net/proxy-agent.ts'
 import { systemCertificates } from '../../net/system-ca.ts'
 import { systemClock } from '../clock.ts'
+import type { ServerClock } from '../server-clock.ts'
 import type { DeleteOptions, KubeClient, ListOptions, ListResult, Patch, WatchEvent, WatchOptions } from './client.ts'
 import { type Connection, KubeconfigError } from './connection.ts'
 import { exchange, exchangeObject, openStream } from './exchange.ts'
@@ -52,6 +53,8 @@ export interface KubeClientOptions {
   /** The default suits a controller, which tries again by itself: four attempts, at most ten seconds apart. */
   readonly patience?: Patience
   readonly console?: PluginConsole
+  /** A clock that the client sets by the server's responses. */
+  readonly serverClock?: ServerClock
 }
 
 /** A `KubeClient` whose owner must close its connections. */
@@ -93,6 +96,7 @@ export function createKubeClient(options: KubeClientOptions): ClosableKubeClient
     userAgent: options.userAgent ?? 'kobe',
     requestTimeoutMs: options.requestTimeoutMs ?? DEFAULT_TIMEOUT_MS,
     maxResponseBytes: options.maxResponseBytes ?? Number.POSITIVE_INFINITY,
+    serverClock: options.serverClock,
   })
   return {
     ...clientOver(transport),

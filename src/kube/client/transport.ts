@@ -2,6 +2,7 @@
 
 import type { IncomingMessage } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
+import type { ServerClock } from '../server-clock.ts'
 import { type Cancellation, sendAgain, underDeadline } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { type HttpAnswer, type HttpRequest, isEviction, requestName } from './http-request.ts'
@@ -43,6 +44,7 @@ interface TransportOptions extends Pick<Transport, 'patience'> {
   /** The timeout for one request and its response. */
   readonly requestTimeoutMs: number
   readonly maxResponseBytes: number
+  readonly serverClock?: ServerClock | undefined
 }
 
 const statusOf = (response: HttpAnswer | IncomingMessage): number | undefined =>
@@ -94,8 +96,13 @@ export function createTransport(options: TransportOptions): Transport {
   ): Promise<HttpAnswer> => {
     // The check is repeated here, because the client may have been closed during a retry or a slow credential lookup.
     refuseWhenClosed(request)
-    if (connection.proxy === undefined) return await kept.send(request, credentials, cancellation)
-    return await readAnswer(await own.open(request, credentials, cancellation), maxResponseBytes, cancellation.onData)
+    const setClock = options.serverClock?.timeRequest()
+    const answer = await (connection.proxy === undefined
+      ? kept.send(request, credentials, cancellation)
+      : readAnswer(await own.open(request, credentials, cancellation), maxResponseBytes, cancellation.onData))
+    // A server error may come from a gateway, which has a clock of its own.
+    if (answer.status < 500) setClock?.(answer.date)
+    return answer
   }
   /** Calls `send` with the current credentials, and once more if the server rejects them and there are newer ones. */
   const renewing = async <R extends HttpAnswer | IncomingMessage>(
