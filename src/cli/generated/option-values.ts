@@ -86,6 +86,7 @@ export interface OptionValues {
   readonly hostPort?: string
   readonly httpPort?: string
   readonly httpsPort?: string
+  readonly id?: string
   readonly identity?: string
   readonly idleTimeout?: string
   readonly ifAnnotation?: readonly string[]

@@ -15,14 +15,15 @@ export function printOperation(
   { output, terminal, format }: CommandContext,
   operation: OperationAnswer,
   subject?: string,
+  now: number = Date.now(),
 ): void {
   const size = { rows: Number.POSITIVE_INFINITY, columns: textColumns(format) }
   const isWide = format === 'wide'
-  const turns = operation.nodes.map((node) => new NodeTurn(node, '', { isWide }, Date.now()))
-  for (const line of renderOperation({ operation, turns, isWide, subject }, Date.now(), size)) {
+  const turns = operation.nodes.map((node) => new NodeTurn(node, '', { isWide }, now))
+  for (const line of renderOperation({ operation, turns, isWide, subject }, now, size)) {
     output.line(terminal === undefined ? plainText(line) : line)
   }
-  printGaps(output, operation)
+  printGaps(output, operation, now)
   // Force-deleted pods are listed only for a running operation, because the message of an ended one already names them.
   const deleted = operation.ended ? [] : (operation.forcedPods ?? []).map(({ name }) => name)
   if (deleted.length > 0) output.wrap('', `Deleted despite a disruption budget: ${deleted.join(', ')}`, 'bad')

@@ -14,6 +14,7 @@ import { describeOutcome } from './command-stage.ts'
 import { failedTurns, failuresOf } from './failures.ts'
 import { isNamesake, isSuspectOfRun } from './node-changes.ts'
 import { type CommandRecord, isFinished, type RunRecord, wayOfRun } from './record.ts'
+import { isAhead } from './stored-times.ts'
 
 const OUTCOMES = ['Succeeded', 'Failed', 'Suspect'] as const
 
@@ -47,10 +48,14 @@ const parsed = memoize(({ metadata }: Node): { readonly turn?: LastTurn } => {
 
 export const lastTurnOf = (node: Node): LastTurn | undefined => parsed(node).turn
 
+/** Returns when a turn succeeded last. A time that is ahead is no success, or the node would not be due until that time. */
+export const lastSuccessOf = (turn: LastTurn | undefined, now: number): string | undefined =>
+  isAhead(turn?.succeededAt, now) ? undefined : turn?.succeededAt
+
 /** Returns true if `--older-than` leaves the node out, because a turn of it has succeeded since then. */
-export function isRecent({ options: { olderThan }, startedAt }: RunRecord, node: Node): boolean {
+export function isRecent({ options: { olderThan }, startedAt }: RunRecord, node: Node, now: number): boolean {
   const since = momentOf(startedAt, 0) - (parseDuration(olderThan ?? '') ?? 0)
-  return olderThan !== undefined && momentOf(lastTurnOf(node)?.succeededAt, 0) > since
+  return olderThan !== undefined && momentOf(lastSuccessOf(lastTurnOf(node), now), 0) > since
 }
 
 /** Returns the median time of a node in the latest run that has finished any, which a few pauses do not change. */
@@ -104,15 +109,14 @@ function nextTurn(
   const time = formatTimestamp(span.to)
   const part = record.parts?.findLast(({ startedAt }) => momentOf(startedAt, 0) <= span.to)
   const isWithdrawn = before?.run === record.id && before.outcome === 'Succeeded'
+  const earlierSuccess = isWithdrawn ? undefined : lastSuccessOf(before, span.to)
   return omitUndefined<LastTurn>({
     time,
     seconds: Math.max(0, Math.round((span.to - span.from) / 1000)),
     run: record.id,
     user: part?.user ?? 'an unknown user',
     reason: record.options.reason,
-    succeededAt: { Succeeded: time, Failed: isWithdrawn ? undefined : before?.succeededAt, Suspect: undefined }[
-      ending.outcome
-    ],
+    succeededAt: { Succeeded: time, Failed: earlierSuccess, Suspect: undefined }[ending.outcome],
     ...ending,
   })
 }
@@ -126,6 +130,9 @@ function earlierSpan(
   const to = momentOf(before?.run === record.id ? before.time : (command.endedAt ?? command.startedAt), 0)
   return { from: before?.run === record.id ? to - before.seconds * 1000 : momentOf(command.startedAt, to), to }
 }
+
+const hasEndedSince = (turn: LastTurn | undefined, { startedAt }: CommandRecord, now: number): boolean =>
+  turn !== undefined && turn.time >= startedAt && !isAhead(turn.time, now)
 
 function planTurn(
   record: RunRecord,
@@ -141,8 +148,7 @@ function planTurn(
   if (from !== undefined && !isOfThisTurn) return nextTurn(record, before, ending, { from, to: now })
   // A failure from before this process is on the node already, unless the process that saw it was killed.
   const command = record.commands.get(name)
-  if (command === undefined || (!isOfThisTurn && before !== undefined && before.time >= command.startedAt))
-    return undefined
+  if (command === undefined || (!isOfThisTurn && hasEndedSince(before, command, now))) return undefined
   return nextTurn(record, before, ending, earlierSpan(record, before, command))
 }
 

@@ -16,7 +16,7 @@ export interface RunRequest {
 }
 
 export interface RunRequests {
-  /** Each user has a freeze of their own, so that one who is done does not lift another's. */
+  /** There is one freeze for each user and reason, because several people may share a user name. */
   readonly freezes: readonly RunRequest[]
   /** `holder` is the process that is meant, so that the request does not cancel a later resume. */
   readonly cancel?: RunRequest & { readonly holder: string }
@@ -47,3 +47,25 @@ export function requestsOf(lease: Pick<CoordinationLease, 'metadata'> | undefine
 /** Returns who has made the request, and why. */
 export const describeRequest = ({ requestedBy, reason }: RunRequest): string =>
   reason === undefined ? `by ${requestedBy}` : `by ${requestedBy}: ${reason}`
+
+/** Returns the words for a freeze, with the ID by which `unfreeze` is told to lift it. */
+export const describeFreeze = (freeze: RunRequest): string => `the freeze ${freeze.id} ${describeRequest(freeze)}`
+
+/** Returns the freezes with `added`, which replaces only one of the same user and reason. */
+export const withFreeze = (freezes: readonly RunRequest[], added: RunRequest): RunRequest[] => [
+  ...freezes.filter(({ requestedBy, reason }) => requestedBy !== added.requestedBy || reason !== added.reason),
+  added,
+]
+
+interface Unfreezing {
+  readonly user: string
+  readonly id?: string | undefined
+  readonly all?: boolean | undefined
+}
+
+/** Returns the freezes that `unfreeze` lifts. Among several, a user name does not say which one is meant. */
+export function freezesToLift(freezes: readonly RunRequest[], { user, id, all }: Unfreezing): readonly RunRequest[] {
+  if (all) return freezes
+  if (id !== undefined) return freezes.filter((freeze) => freeze.id === id)
+  return freezes.length === 1 ? freezes.filter(({ requestedBy }) => requestedBy === user) : []
+}

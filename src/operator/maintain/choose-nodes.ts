@@ -23,7 +23,7 @@ export interface SkippedNode {
 export type Answers = Readonly<Record<'unneeded' | 'unanswered', readonly SkippedNode[]>>
 
 interface Choosing {
-  readonly runner: Pick<OperationRunner, 'plan'>
+  readonly runner: Pick<OperationRunner, 'plan' | 'clock'>
   readonly store: { record: RunRecord }
   readonly nodes: readonly Node[]
   /** Runs `--only-if`. It rejects if the run cannot go on without the nodes that give no answer. */
@@ -96,7 +96,8 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
   const { record } = store
   if (plan.refused !== undefined) return { plan, skipped: [] }
   const byName = nodesByName(nodes)
-  const recent = new Set(nodes.filter((node) => isRecent(record, node)).map(({ metadata }) => metadata.name))
+  const now = runner.clock.now()
+  const recent = new Set(nodes.filter((node) => isRecent(record, node, now)).map(({ metadata }) => metadata.name))
   const selected = [...new Set([...nodesOfPlan(plan).filter((name) => !recent.has(name)), ...record.commands.keys()])]
   const isExcluded = ({ metadata: { name, annotations } }: Node): boolean =>
     record.commands.has(name) ||

@@ -67,6 +67,7 @@ const SYNC_POLL_MS = 50
 
 export class OperationRunner {
   readonly provider: CommandProvider
+  readonly clock: Clock
   readonly #options: OperationRunnerOptions
   readonly #deps: ControllerDeps
   readonly #turns: TurnWriter
@@ -104,6 +105,7 @@ export class OperationRunner {
     { client, close }: Awaited<ReturnType<typeof startPrivateHost>>,
   ) {
     const { target, clientAt, clock, log } = options
+    this.clock = clock
     this.#options = options
     this.#closeHost = close
     this.#turns = new TurnWriter(options.store, clock)

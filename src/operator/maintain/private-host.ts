@@ -30,6 +30,7 @@ export async function startPrivateHost(clock: Clock): Promise<{ readonly client:
     garbageCollection: false,
     controllers: false,
     watchHistory: 64,
+    now: () => clock.now(),
   })
   const kubeconfig = renderKubeconfig({
     server: server.url,

@@ -5,6 +5,7 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { RUN_OBJECT } from '../../core/maintain/record.ts'
 import { type RunRequests, requestsOf } from '../../core/maintain/requests.ts'
+import type { LeaseSighting } from '../../core/maintain/run-life.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { LeaseLock } from '../../kube/election/lease-lock.ts'
@@ -170,25 +171,21 @@ async function writeLease(
   else await client.delete(LEASES, RUN_OBJECT, { uid, resourceVersion })
 }
 
-export interface Presence {
-  /** The process that renews the Lease, or undefined if none does. */
-  readonly live: string | undefined
-  /** When a process that has died renewed the Lease last, by its own clock. */
-  readonly lastRenewal: string | undefined
+export interface Presence extends LeaseSighting {
   readonly requests: RunRequests
 }
 
 /**
- * Finds out whether a run is alive, by waiting for a renewal of its Lease, because another machine's clock may be wrong.
- * That takes two renewal periods for a run that is dead, or with `isThorough` as long as it would take to replace it.
+ * Finds out whether a run answers, by waiting for a renewal of its Lease, because an earlier release stores the time of
+ * its own machine there. That takes two renewal periods for a run that is silent.
  * @throws KubeError if a request fails
  */
 export async function observePresence(
   client: KubeClient,
-  { clock, signal, isThorough }: { clock: Clock; signal: AbortSignal; isThorough?: boolean },
+  { clock, signal }: { clock: Clock; signal: AbortSignal },
 ): Promise<Presence> {
   const first = await getIfPresent(client, LEASES, RUN_OBJECT)
-  const deadline = clock.monotonic() + (isThorough ? TERM.leaseDurationMs : 2 * RENEW_MS + POLL_MS)
+  const deadline = clock.monotonic() + 2 * RENEW_MS + POLL_MS
   let lease = first
   const isInDoubt = (): boolean => !!lease?.spec?.holderIdentity && lease.spec.renewTime === first?.spec?.renewTime
   while (isInDoubt() && clock.monotonic() < deadline) {
@@ -196,9 +193,8 @@ export async function observePresence(
     signal.throwIfAborted()
     lease = await getIfPresent(client, LEASES, RUN_OBJECT)
   }
-  return {
-    live: (!isInDoubt() && lease?.spec?.holderIdentity) || undefined,
-    lastRenewal: (isInDoubt() && lease?.spec?.renewTime) || undefined,
-    requests: requestsOf(lease),
-  }
+  const holder = lease?.spec?.holderIdentity || undefined
+  const requests = requestsOf(lease)
+  if (holder === undefined || !isInDoubt()) return { live: holder, requests }
+  return { live: undefined, silent: { holder, lastRenewal: lease?.spec?.renewTime ?? undefined }, requests }
 }

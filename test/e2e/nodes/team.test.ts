@@ -2,12 +2,17 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
+import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import { CONFIG_MAPS, EVENTS } from '../../../src/api/builtin/core.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
+import { lastTurnOf } from '../../../src/core/maintain/last-turn.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
 import type { Notification } from '../../../src/core/notifications/transitions.ts'
+import { startCuttingProxy } from '../../support/fakes/cutting-proxy.ts'
 import { expectEnd, grantRunRoles, installCli, startMaintainWorld } from '../../support/harness/maintain-world.ts'
 import { needs } from '../../support/needs.ts'
 
@@ -34,9 +39,17 @@ async function startTeam(cleanup: AsyncDisposableStack) {
     const token = (await world.sim.kubectl('create', 'token', name)).trim()
     world.write(`${name}.yaml`, stringify({ ...world.config, users: [{ ...world.config.users[0], user: { token } }] }))
     const variables = { KUBECONFIG: `${name}.yaml`, HOOK: origin + SECRET_PATH, BROKEN: `${origin}/broken` }
-    return (line: string) => world.shell(`kobe node ${line.replace(/^\S+/, '$& --context prod')}`, variables)
+    return (line: string, more: Record<string, string> = {}) =>
+      world.shell(`kobe node ${line.replace(/^\S+/, '$& --context prod')}`, { ...variables, ...more })
   }
   return { world, received, alice: await person('alice'), bob: await person('bob') }
+}
+
+/** Gives Alice a link to the API server that the test can stall. */
+async function linkOfAlice(cleanup: AsyncDisposableStack, { world }: Awaited<ReturnType<typeof startTeam>>) {
+  const proxy = cleanup.use(await startCuttingProxy(world.host.url))
+  world.write('alice.yaml', world.read('alice.yaml').replace(world.host.url, `https://127.0.0.1:${proxy.port}`))
+  return proxy
 }
 
 describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
@@ -130,5 +143,88 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     await expectEnd(alice('maintain --abort --yes'), 0)
     await expectEnd(alice(`${MAINTAIN} --scheduled ${PATCH}`), 11, 'runs are frozen')
     await expectEnd(alice(`${MAINTAIN} --notify slack=https://hooks.example/x ${PATCH}`), 2, 'slack=env:SLACK_URL')
+  })
+
+  test('cancel --wait outlasts a link that stalls for 25 seconds while a command runs', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const team = await startTeam(cleanup)
+    const { world, alice, bob } = team
+    const link = await linkOfAlice(cleanup, team)
+    world.script('worker-1', 'hold')
+    const run = alice(`${MAINTAIN} --scheduled ${PATCH}`)
+    await run.runsFor('worker-1')
+    const cancel = bob('cancel --wait')
+    await cancel.reaches('the acknowledgement', async () =>
+      JSON.stringify(await world.client.get(CONFIG_MAPS, RUN_OBJECT)).includes(`cancelled by ${BOB}`),
+    )
+
+    link.hang(true)
+    await cancel.says('does not answer')
+    await expectEnd(bob('status'), 0, 'does not answer')
+    await run.reaches('a silence of 25 seconds', async () => {
+      const { spec } = await world.client.get(LEASES, RUN_OBJECT)
+      return Date.now() - Date.parse(spec?.renewTime ?? '') >= 25_000
+    })
+    expect(cancel.child.exitCode, cancel.output()).toBeNull()
+    link.hang(false)
+    link.cutAll()
+    await run.says('connected again')
+    expect(cancel.child.exitCode, cancel.output()).toBeNull()
+
+    world.release('worker-1')
+    await expectEnd(cancel, 0, 'has ended', 'the next night goes on', 'kobe node freeze --context prod')
+    await expectEnd(run, 130, `cancelled by ${BOB}`, 'the next night goes on')
+    expect(world.ran()).toEqual(['worker-1'])
+  })
+
+  test('a run that was cut off finds the cancellation when it returns', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const team = await startTeam(cleanup)
+    const { world, alice, bob } = team
+    const link = await linkOfAlice(cleanup, team)
+    world.script('worker-1', 'hold')
+    const run = alice(`${MAINTAIN} ${PATCH}`)
+    await run.runsFor('worker-1')
+    link.hang(true)
+    await run.says('the lock cannot be renewed')
+    await expectEnd(bob('cancel'), 5, 'does not answer', 'the request stays stored')
+    world.release('worker-1')
+    link.hang(false)
+    link.cutAll()
+    await expectEnd(run, 130, `cancelled by ${BOB}`, '1 of 4 nodes done')
+    expect(world.ran()).toEqual(['worker-1'])
+  })
+
+  test('two freezes by one user stand side by side, and are lifted one by one', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const { world, alice } = await startTeam(cleanup)
+    await expectEnd(alice('freeze --reason audit'), 0)
+    const second = await expectEnd(alice('freeze --reason incident'), 0, `by ${ALICE}: audit`)
+    await expectEnd(alice('unfreeze'), 1, `by ${ALICE}: audit`, `by ${ALICE}: incident`)
+    await expectEnd(alice('unfreeze --id unknown'), 1, 'there is no freeze unknown')
+    const line = /`kobe node (unfreeze) --context prod( --id \w+)`/.exec(second)?.slice(1).join('') ?? ''
+    await expectEnd(alice(line), 1, 'lifted: ', 'still frozen')
+    expect(await expectEnd(alice('status'), 0, `by ${ALICE}: audit`)).not.toContain('incident')
+    await expectEnd(alice('unfreeze'), 0, 'Runs are not frozen')
+    expect(await world.leftovers()).toEqual([])
+  })
+
+  test("times are the API server's, and one that is far ahead is no success", async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const { world, alice } = await startTeam(cleanup)
+    world.write('clock.cjs', 'const now = Date.now; Date.now = () => now() + 20 * 60_000')
+    const ahead = { NODE_OPTIONS: `--require=${join(world.dir, 'clock.cjs')}` }
+    await expectEnd(alice(`${MAINTAIN} --node worker-1 --until 10m ${PATCH}`, ahead), 0)
+    const turn = lastTurnOf(await world.node('worker-1'))
+    expect(Math.abs(Date.now() - Date.parse(turn?.succeededAt ?? ''))).toBeLessThan(120_000)
+
+    const time = new Date(Date.now() + 200 * 86_400_000).toISOString()
+    const stored = JSON.stringify({ ...turn, time, succeededAt: time })
+    await world.annotate('worker-2', { [Annotation.lastMaintenance]: stored })
+    const status = await expectEnd(alice('status', ahead), 0)
+    expect(status).toMatch(/worker-2 +none +Succeeded +in the future[^]*worker-1 +(\dm )?\d+[sm] ago/)
+    expect(status).not.toMatch(/\d\dm/)
+    const plan = await expectEnd(alice('maintain --dry-run --older-than 10m -o wide', ahead), 0)
+    expect([/^\d+ +worker-1/m.test(plan), /^\d+ +worker-2/m.test(plan)]).toEqual([false, true])
   })
 })

@@ -1,15 +1,16 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { defineCommand, stringOption } from '../../define-command.ts'
+import { type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { type FreezeView, freezeOrigin } from '../../nodes/cluster-table.ts'
-import { UserError } from '../../user-error.ts'
+import { UserError, usageError } from '../../user-error.ts'
 import { RUN_TARGET_OPTIONS, requireName, targetsRun } from './kubeconfig-options.ts'
 
 export const freezeCommand = defineCommand({
   details: [
     'Nodes in progress finish; nothing new starts until `kobe node unfreeze`. It applies to every operation on the',
     'cluster except a scale-up, and holds the later waves of its fleet. With --context, it holds the runs of',
-    '`kobe node maintain` and `retire` instead, and needs no running Kobe.',
+    '`kobe node maintain` and `retire` instead, and needs no running Kobe. There, freezes with different reasons stand',
+    'side by side, even those of one user.',
   ].join('\n'),
   examples: [
     ['kobe node freeze prod-1 --reason "latency is up"', 'pause, and tell others why'],
@@ -35,11 +36,20 @@ export const freezeCommand = defineCommand({
 
 const describe = (freeze: FreezeView): string => `${freeze.reason} (${freezeOrigin(freeze)})`
 
+function requireUsableId(input: CommandInput): void {
+  if (input.options.id === undefined) return
+  if (input.options.all) throw usageError('--id cannot be combined with --all', 'remove one of them')
+  if (!targetsRun(input)) throw usageError('--id names a freeze of runs', 'add --context, or remove --id')
+}
+
 export const unfreezeCommand = defineCommand({
   details: [
     'Lifts your own freeze and any that Kobe set after a failure. Other freezes are listed, and stay unless you add --all. A',
     'frozen operation continues once no freeze is left. To lift spec.policy.freeze, you must remove that field from the',
     'ManagedCluster.',
+    '',
+    'With --context, it lifts the freeze of the runs if that is yours and the only one. If there are several, it lists',
+    'them, and lifts only the one that --id names.',
   ].join('\n'),
   examples: [
     ['kobe node unfreeze prod-1', 'resume'],
@@ -48,9 +58,11 @@ export const unfreezeCommand = defineCommand({
   args: [{ ...CLUSTER_ARGUMENT, required: false }],
   options: [
     { flags: '--all', description: 'also lift the freezes of other people and programs' },
+    { flags: '--id <id>', description: 'with --context or --kubeconfig: lift only the freeze with this ID' },
     ...RUN_TARGET_OPTIONS,
   ],
   async run(context, input) {
+    requireUsableId(input)
     if (targetsRun(input)) return await (await import('./run/steer-run.ts')).unfreezeRun(context, input)
     const name = requireName(input)
     const all = input.options.all === true

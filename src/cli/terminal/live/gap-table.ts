@@ -8,8 +8,11 @@ import type { CommandContext } from '../../define-command.ts'
 import { clockTime } from './elapsed.ts'
 import type { OperationView } from './operation-view.ts'
 
-export function printGaps(output: CommandContext['output'], { gaps }: Pick<OperationView, 'gaps'>): void {
-  const now = Date.now()
+export function printGaps(
+  output: CommandContext['output'],
+  { gaps }: Pick<OperationView, 'gaps'>,
+  now: number = Date.now(),
+): void {
   const rows = (gaps?.items ?? [])
     .toSorted((a, b) => Date.parse(a.since) - Date.parse(b.since))
     .map(({ name, loses, since, seconds, ongoing, nodes, foreseen }) => [

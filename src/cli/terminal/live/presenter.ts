@@ -28,6 +28,8 @@ interface Shown extends Omit<TurnWords, 'isWide'> {
   readonly forecast?: readonly OperationNote[] | undefined
   /** Returns the operation's latest status if `--quiet` keeps that from the display. */
   readonly unshown?: () => OperationView | undefined
+  /** The clock by which the operation's times were taken. The default is this machine's. */
+  readonly clock?: { now(): number }
 }
 
 export function createPresenter(context: CommandContext, shown: Shown): Presenter {
@@ -99,7 +101,7 @@ const isLiftedFreeze = ({ message }: OperationNote, operation: OperationView | u
 
 function textPresenter(
   { output, format, terminal }: CommandContext,
-  { footer, forecast = [], unshown, ...words }: Shown,
+  { footer, forecast = [], unshown, clock = Date, ...words }: Shown,
 ): Presenter {
   const isWide = format === 'wide'
   const checklist = new Checklist({ ...words, isWide })
@@ -108,11 +110,11 @@ function textPresenter(
   let isTroubled = false
   const deleted = new Set<string>()
   function print({ label, text, tone }: Entry): void {
-    if (terminal === undefined) output.say(`${clockTime(Date.now(), Date.now())}  ${label}`, text)
+    if (terminal === undefined) output.say(`${clockTime(clock.now(), clock.now())}  ${label}`, text)
     else if (tone !== undefined) output.say(label, text, tone)
   }
   function update(isLast = false): void {
-    const now = Date.now()
+    const now = clock.now()
     const current = operation
     for (const note of warnings.due(current, now, isLast))
       if (!isLiftedFreeze(note, current ?? unshown?.())) print({ label: 'warning: ', text: note.message, tone: 'busy' })
@@ -137,7 +139,7 @@ function textPresenter(
     },
     note(note) {
       if (isWide) print({ label: `${note.reason}  `, text: note.message, tone: 'faint' })
-      else warnings.add(note, Date.now())
+      else warnings.add(note, clock.now())
     },
     trouble(error) {
       if (error !== undefined && !isTroubled) output.note(`kobe: ${troubleText(error)}`)

@@ -5,7 +5,6 @@ import { checkWorkers } from '../../../../controllers/cluster/check-cluster.ts'
 import { NODE_GROUPS } from '../../../../core/maintain/run-objects.ts'
 import { acceptFindings, type ClusterCheck } from '../../../../core/nodes/preview/cluster-check.ts'
 import type { RolloutRequest } from '../../../../core/nodes/state/cluster-insight.ts'
-import { systemClock } from '../../../../kube/clock.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { clusterError, connectUserCluster, describeCluster } from '../../../host/user-cluster.ts'
 import { type FindingRow, printGrouped } from '../../../nodes/grouped-section.ts'
@@ -28,7 +27,7 @@ export async function checkNodes(
   const { output, signal } = context
   const cluster = connectUserCluster(context, choice)
   await noteRun(context, cluster)
-  const found = await checkWorkers(cluster.client, systemClock, groups, selector)
+  const found = await checkWorkers(cluster.client, cluster.clock, groups, selector)
     .catch((cause: unknown) => {
       signal.throwIfAborted()
       throw clusterError(cluster, cause, NEEDED_RIGHTS)

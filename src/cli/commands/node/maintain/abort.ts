@@ -8,6 +8,7 @@ import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../cor
 import { isSuspectOfRun, suspectsOfRun } from '../../../../core/maintain/node-changes.ts'
 import type { RunEnd } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { withoutTimesAhead } from '../../../../core/maintain/stored-times.ts'
 import { watchedBy } from '../../../../core/maintain/unsettled-change.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { sameStatus } from '../../../../core/status-equality.ts'
@@ -127,7 +128,7 @@ async function removeRun(
   stored: StoredRun | undefined,
   { record, givesBack, broken }: Pick<RunEnd, 'record' | 'givesBack'> & Pick<Leftovers, 'broken'>,
 ): Promise<void> {
-  const end = { record, isFinal: true, givesBack, now: Date.now() }
+  const end = { record, isFinal: true, givesBack, now: session.cluster.clock.now() }
   if (record && broken) await suspectNodes(client, record, broken, end.now)
   const unreleased = await releaseNodes(client, await listNodes(client), end)
   if (unreleased.length > 0) throw unreleasedError(session, unreleased)
@@ -141,9 +142,10 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   const { output } = context
   const client = leaderClient(cluster.client, () => !lock.isHeld)
   const nodes = await listNodes(client)
-  const record = stored?.record && withFinishedNodes(stored.record, nodes)
+  const now = cluster.clock.now()
+  const record = stored?.record && withFinishedNodes(withoutTimesAhead(stored.record, now), nodes)
   refuseOtherSelectors(session, record)
-  const leftovers = leftoversOf(session, record, nodes, await findBrokenNodes(client, record, nodes, Date.now()))
+  const leftovers = leftoversOf(session, record, nodes, await findBrokenNodes(client, record, nodes, now))
   const givesBack = leftovers.givenBack && new Set(leftovers.givenBack)
   const hasRun = stored !== undefined || nodes.some(hasTraces)
   const aborted = (hasRun || Boolean(givesBack?.size)) && !request.isDryRun

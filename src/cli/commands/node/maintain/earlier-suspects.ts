@@ -10,12 +10,16 @@ import { refusal } from './session.ts'
 import { OR_SKIP, skipLine } from './way-out.ts'
 
 /** Returns the commands with which a new run begins: those of the suspect nodes that the user has repaired by hand. */
-export function acceptedSuspects({ assumeDone }: MaintainRequest, nodes: readonly Node[]): RunRecord['commands'] {
+export function acceptedSuspects(
+  { assumeDone }: MaintainRequest,
+  nodes: readonly Node[],
+  now: number,
+): RunRecord['commands'] {
   const entries = assumeDone.map((name) => {
     const node = nodes.find((one) => one.metadata.name === name && isSuspectOfRun(one))
     if (node === undefined)
       throw usageError(`--assume-done needs --resume, because ${name} is not suspect`, 'add that option')
-    return [name, assumedDone(node, Date.now())] as const
+    return [name, assumedDone(node, now)] as const
   })
   return new Map(entries)
 }

@@ -57,10 +57,10 @@ function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, 
  * Returns true if the run stopped at the time of `--until` and left nodes for a resume. The result lists at most
  * `MAX_LISTED` left-out nodes. If that list is full, one of the unlisted nodes is assumed to wait for a resume.
  */
-function isPostponed({ request: { until } }: Run, ended: OperationView | undefined): boolean {
+function isPostponed({ request: { until }, cluster: { clock } }: Run, ended: OperationView | undefined): boolean {
   const { leftOut = [] } = ended?.result ?? {}
   const mayHaveOne = leftOut.length === MAX_LISTED || leftOut.some(({ reason }) => reason === NodeReason.WindowClosed)
-  return ended?.phase === 'Succeeded' && until !== undefined && Date.now() >= until && mayHaveOne
+  return ended?.phase === 'Succeeded' && until !== undefined && clock.now() >= until && mayHaveOne
 }
 
 /**
@@ -113,7 +113,7 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
     (node) => !isSkipped(record, node.metadata.name) && (staysCordoned(node, record) || needsRepair(node)),
   )
   const isFinal = !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
-  const unreleased = await releaseNodes(client, nodes, { record, isFinal, now: Date.now() })
+  const unreleased = await releaseNodes(client, nodes, { record, isFinal, now: cluster.clock.now() })
   const resumable = !isFinal || unreleased.length > 0
   if (!resumable) await store.remove()
   const changes = changesOf(record, nodes, ended?.phase === 'Succeeded' && !resumable)
@@ -273,9 +273,10 @@ function interruption(
   const { message, nodes = [] } = run.runner.operation?.status ?? {}
   // The operation's own message only counts the steps of the nodes in progress.
   const last = someOf(nodes.flatMap((node) => (node.message ? `${node.name}: ${node.message}` : []))) || message
+  const nextNight = run.request.isScheduled ? '; the next night goes on, unless `kobe node freeze` holds it' : ''
   return new UserError(cancel ? `the run was cancelled ${describeRequest(cancel)}` : 'the run was interrupted', {
     why: why ?? (last && `its last state was: ${withoutCodes(last)}`),
-    fix: remedyOfRun(run, cleaned, ended),
+    fix: remedyOfRun(run, cleaned, ended) + nextNight,
     code: resumable ? 'UnfinishedRun' : undefined,
     exitCode: interruptCode(ending.signal.aborted ? ending.signal : context.signal),
   })

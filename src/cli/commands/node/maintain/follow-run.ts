@@ -6,16 +6,17 @@ import type { NodeOperation } from '../../../../api/v1alpha1/node-operation.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import type { RunRecord } from '../../../../core/maintain/record.ts'
+import { MAX_OUTAGE_MS } from '../../../../core/maintain/run-life.ts'
 import { hasEnded } from '../../../../core/nodes/state/operation.ts'
 import { nodeTimeoutMs } from '../../../../core/nodes/state/run-facts.ts'
 import type { Note } from '../../../../core/plan.ts'
 import { operationView } from '../../../../http/operations/operation-view.ts'
-import { systemClock as clock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { type Log, silentLog } from '../../../../kube/log.ts'
 import type { SkippedNode } from '../../../../operator/maintain/choose-nodes.ts'
 import type { OperationRunner } from '../../../../operator/maintain/operation-runner.ts'
 import type { RunStore } from '../../../../operator/maintain/run-store.ts'
+import type { UserCluster } from '../../../host/user-cluster.ts'
 import { type EndingSignal, Interrupt } from '../../../interrupt.ts'
 import { clockTime } from '../../../terminal/live/elapsed.ts'
 import { createPresenter } from '../../../terminal/live/presenter.ts'
@@ -40,7 +41,6 @@ const TICK_MS = 250
  * received from the terminal.
  */
 const DUPLICATE_MS = 200
-const MAX_OUTAGE_MS = 300_000
 
 /**
  * Returns a logger that prints each distinct error of the controller once. It prints nothing while the lock is not
@@ -64,7 +64,7 @@ export function troubleLog({ context, lock }: Session): Log {
   return log
 }
 
-function listenForSignals({ context, ending }: Run): () => void {
+function listenForSignals({ context, ending, cluster: { clock } }: Run): () => void {
   let firstAt: number | undefined
   const onSignal = (signal: EndingSignal): void => {
     const isFirst = firstAt === undefined
@@ -84,7 +84,7 @@ function listenForSignals({ context, ending }: Run): () => void {
  * Returns a function to be polled during the run. That function prints a line when the lock lapses or is regained, and
  * returns true when the run has to give up.
  */
-function watchLock({ context: { output, signal }, lock, runner }: Run): () => boolean {
+function watchLock({ context: { output, signal }, cluster: { clock }, lock, runner }: Run): () => boolean {
   const patienceMs = Math.min(MAX_OUTAGE_MS, nodeTimeoutMs(runner.cluster))
   let lapsedAt: number | undefined
   const say = (text: string): void => output.note(`kobe: ${clockTime(clock.now(), clock.now())} ${text}`)
@@ -103,14 +103,15 @@ function watchLock({ context: { output, signal }, lock, runner }: Run): () => bo
   }
 }
 
-async function keepPolling({ runner, log }: Run, signal: AbortSignal): Promise<void> {
+async function keepPolling({ runner, log, cluster: { clock } }: Run, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await runner.poll().catch((err: unknown) => log.warn({ err }, 'trying again'))
     await clock.after(TICK_MS, signal)
   }
 }
 
-async function windDown({ context, runner, lock, closing }: Run, polling: Promise<void>): Promise<void> {
+async function windDown({ context, cluster, runner, lock, closing }: Run, polling: Promise<void>): Promise<void> {
+  const { clock } = cluster
   if (lock.lost !== undefined)
     context.output.note(`kobe: the run starts nothing more, and lets its commands finish: ${lock.lost}`)
   const halted = Promise.all([runner.halt(), polling])
@@ -139,7 +140,7 @@ const UNFREEZE = 'to go on, run `kobe node unfreeze` with the same --context or 
  * Returns the view of a run's operation. The operation's own remedy is dropped, because it names commands that need a
  * Kobe server. Advice on how to continue a run that has ended is printed after its cleanup.
  */
-export function viewOfRun(operation: NodeOperation, record: RunRecord, context: string): OperationView {
+export function viewOfRun(operation: NodeOperation, record: RunRecord, { context, clock }: UserCluster): OperationView {
   const { remedy: _ofServer, ...own } = operationView(operation, clock.now())
   return { ...withEarlierGaps(own, record), cluster: context, ...(own.phase === 'Frozen' && { remedy: UNFREEZE }) }
 }
@@ -150,7 +151,9 @@ export function viewOfRun(operation: NodeOperation, record: RunRecord, context: 
  */
 export async function followRun(run: Run, forecast: readonly Note[]): Promise<OperationView | undefined> {
   const { context, request, cluster, runner, ending, lock, store, notifier } = run
+  const { clock } = cluster
   const presenter = createPresenter(context, {
+    clock,
     forecast: forecast.map(({ reason, level, message }) => ({ reason, level, message })),
     footer: 'Ctrl-C stops after the nodes in progress.',
     command: request.commandTitle ?? basename(request.command[0] ?? ''),
@@ -175,7 +178,7 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
     if (operation && !hasEnded(operation)) notifier.observe(operation)
     if (operation === undefined || operation.metadata.resourceVersion === version) return
     version = operation.metadata.resourceVersion
-    view = viewOfRun(operation, store.record, cluster.context)
+    view = viewOfRun(operation, store.record, cluster)
     presenter.operation(view)
   }
   while (!runner.isOver && !ending.signal.aborted && !lock.lost && !mustGiveUp()) {

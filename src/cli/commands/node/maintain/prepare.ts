@@ -22,6 +22,7 @@ import {
 } from '../../../../core/maintain/record.ts'
 import { interruptedTest, resumedRecord } from '../../../../core/maintain/resume.ts'
 import { unreachableChosenNodes } from '../../../../core/maintain/retirement-stage.ts'
+import { withoutTimesAhead } from '../../../../core/maintain/stored-times.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { sameStatus } from '../../../../core/status-equality.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
@@ -128,20 +129,26 @@ function readable({ record }: StoredRun): RunRecord {
 export function newIdentity(
   request: MaintainRequest,
   options: RunRecord['options'],
+  now: number,
 ): Pick<RunRecord, 'id' | 'startedAt' | 'options'> {
   const id = `${request.verb}-${randomHex(4)}`
   const digest = options.commandDigest !== undefined && { commandDigest: digestOf(request, id) }
-  return { id, startedAt: formatTimestamp(Date.now()), options: { ...options, ...digest } }
+  return { id, startedAt: formatTimestamp(now), options: { ...options, ...digest } }
 }
 
-export function newRecord(request: MaintainRequest, stored: StoredRun | undefined, nodes: readonly Node[]): RunRecord {
+export function newRecord(
+  request: MaintainRequest,
+  stored: StoredRun | undefined,
+  nodes: readonly Node[],
+  now: number,
+): RunRecord {
   const { verb, options, selection } = request
   refuseUnfinished(stored)
   const record = omitUndefined<RunRecord>({
-    ...newIdentity(request, { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) }),
+    ...newIdentity(request, { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) }, now),
     selection,
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
-    commands: acceptedSuspects(request, nodes),
+    commands: acceptedSuspects(request, nodes, now),
   })
   return withCommandOf(request, record, nodes)
 }
@@ -180,9 +187,10 @@ export function recordToResume(
   request: MaintainRequest,
   stored: StoredRun | undefined,
   nodes: readonly Node[],
+  now: number,
 ): RunRecord {
   if (stored === undefined) throw refusal('this cluster has no unfinished run', undefined, 'start one without --resume')
-  const before = withFinishedNodes(readable(stored), nodes)
+  const before = withFinishedNodes(withoutTimesAhead(readable(stored), now), nodes)
   if (request.hasSelectors && !sameStatus(request.selection, before.selection))
     throw usageError('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
   requireChecksAgain(request, before)
@@ -199,7 +207,7 @@ export function recordToResume(
       `${stray} has no unfinished command, and is not suspect`,
       `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry takes any node of the run`,
     )
-  const resumed = resumedRecord(before, nodes, withStoredRetirement(request, before), Date.now())
+  const resumed = resumedRecord(before, nodes, withStoredRetirement(request, before), now)
   const record = withCommandOf(request, resumed, nodes)
   // A suspect node that passes its test would count as done, although it got other arguments.
   const isOutdated = request.isScheduled && nodesWithOtherCommand(record).length > 0

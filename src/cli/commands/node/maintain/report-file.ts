@@ -44,7 +44,7 @@ const OVERRIDE = /^(allow|accept|discard|skip|retry|assumeDone|withoutChecks|for
 export async function newPart({ cluster, context, request }: Session): Promise<RunPart> {
   const overrides = wordsOf(Object.entries(request.given).filter(([name]) => OVERRIDE.test(name)))
   return omitUndefined<RunPart>({
-    startedAt: formatTimestamp(Date.now()),
+    startedAt: formatTimestamp(cluster.clock.now()),
     user: await askUser(cluster, context.signal),
     host: hostname(),
     reason: request.options.reason,
@@ -74,7 +74,7 @@ export async function writeReport(
 ): Promise<void> {
   const { verb, reportFile, command } = request
   if (runner.operation === undefined) return
-  const whole = operationReport(runner.operation, await runner.timeline(), Date.now())
+  const whole = operationReport(runner.operation, await runner.timeline(), cluster.clock.now())
   const { id, startedAt, parts = [] } = store.record
   const report: RunReport = {
     ...whole,

@@ -54,6 +54,8 @@ export interface MaintainRequest extends Resumption {
   readonly checksHosts: boolean
   /** The time of `--until`, in epoch milliseconds. It applies only to this process; a later resume does not inherit it. */
   readonly until: number | undefined
+  /** When the command line was read, by this machine's clock. */
+  readonly givenAt: number
   readonly hasSelectors: boolean
   readonly selection: RunRecord['selection']
   readonly reportFile: string | undefined
@@ -240,6 +242,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     dropsChecks: flag('withoutChecks') === true,
     checksHosts: !flag('skipHostCheck'),
     until: parseUntil(stringOption(input, 'until'), Date.now()),
+    givenAt: Date.now(),
     hasSelectors: firstGiven(input, SELECTORS) !== undefined,
     selection: omitUndefined({ selector, groups, restart }),
     reportFile: stringOption(input, 'report'),

@@ -5,7 +5,6 @@ import { plural } from '../../../../base/plural.ts'
 import { describeRefusal, tryPlaceholder } from '../../../../controllers/node-operation/placeholders.ts'
 import type { Right } from '../../../../core/doctor/rights.ts'
 import { describeRight, roomRights } from '../../../../core/maintain/rights.ts'
-import { systemClock as clock } from '../../../../kube/clock.ts'
 import { deniedRights } from '../../../../operator/doctor/examination.ts'
 import { EXIT, UserError } from '../../../user-error.ts'
 import { refusal, type Session } from './session.ts'
@@ -29,7 +28,7 @@ export async function requireRights(
 export async function requirePlaceholders(session: Session, room: MakeRoom | undefined): Promise<void> {
   if (room === undefined) return
   await requireRights(session, roomRights(room))
-  await tryPlaceholder(session.cluster.client, room, clock.now()).catch((error: unknown) => {
+  await tryPlaceholder(session.cluster.client, room, session.cluster.clock.now()).catch((error: unknown) => {
     throw refusal('no room can be made', describeRefusal(error), 'remove the cause, or choose another --room-namespace')
   })
 }

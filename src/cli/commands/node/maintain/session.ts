@@ -23,6 +23,7 @@ import type { UserCluster } from '../../../host/user-cluster.ts'
 import { requireYes } from '../../../terminal/choose.ts'
 import { EXIT, UserError, usageError } from '../../../user-error.ts'
 import type { MaintainRequest } from './request.ts'
+import { parseUntil } from './until-option.ts'
 
 export interface Session {
   readonly context: CommandContext
@@ -38,6 +39,12 @@ export const isText = ({ format }: CommandContext): boolean => format !== 'json'
 
 export const refusal = (message: string, why: string | undefined, fix: string, run?: string): UserError =>
   new UserError(message, { why, fix, run, exitCode: EXIT.refused })
+
+/** Returns the request with `--until` read by the API server's clock, which is not known yet when the options are checked. */
+export const onServerClock = (request: MaintainRequest, { clock }: UserCluster): MaintainRequest => ({
+  ...request,
+  until: parseUntil(request.given.until, clock.fromLocal(request.givenAt)),
+})
 
 export async function takeLock({ context: { signal, output }, lock }: Session): Promise<void> {
   if (lock.wasAcquired) return

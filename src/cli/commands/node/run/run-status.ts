@@ -1,23 +1,23 @@
 /** Implements `kobe node status` for the run of a cluster, with nothing but a kubeconfig. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
+import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { plural } from '../../../../base/plural.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
 import { failedTurns, nodesNeedingALook } from '../../../../core/maintain/failures.ts'
-import { type LastTurn, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
+import { type LastTurn, lastSuccessOf, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
 import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
 import { finishedCount, isFinished, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
-import { describeRequest } from '../../../../core/maintain/requests.ts'
+import { describeFreeze } from '../../../../core/maintain/requests.ts'
+import type { RunLife, RunState } from '../../../../core/maintain/run-life.ts'
 import { renderOperation } from '../../../../core/maintain/run-objects.ts'
-import { systemClock as clock } from '../../../../kube/clock.ts'
+import { isAhead } from '../../../../core/maintain/stored-times.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { listNodes } from '../../../../operator/maintain/node-marks.ts'
-import { observePresence, type Presence } from '../../../../operator/maintain/run-lock.ts'
-import { readRun, type StoredRun } from '../../../../operator/maintain/run-store.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'
 import { describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { printOperation } from '../../../nodes/operation-table.ts'
@@ -25,34 +25,37 @@ import { since } from '../../../terminal/live/elapsed.ts'
 import { printGaps } from '../../../terminal/live/gap-table.ts'
 import { plainMessage } from '../../../terminal/live/operation-view.ts'
 import { viewOfRun } from '../maintain/follow-run.ts'
-import { inCluster } from './steer-run.ts'
+import { describeSilence, inCluster, observeRun } from './steer-run.ts'
 
 /** Returns a sentence that says whether the cluster has a run, and whether that is alive. */
-function describeLife(stored: StoredRun | undefined, { live, lastRenewal }: Presence): string {
-  if (stored === undefined) return live ? `A run is starting or ending, in ${live}.` : 'There is no unfinished run.'
-  const { record } = stored
-  const run = record ? `The run ${record.id} of \`kobe node ${verbOf(record)}\`` : 'A run whose record cannot be read'
-  if (live !== undefined) return `${run} is alive, in ${live}.`
-  return `${run} is unfinished, and ${lastRenewal ? `its process has been dead since ${lastRenewal}` : 'is not running'}.`
+function describeLife({ life, record, writer }: RunState): string {
+  const unreadable = writer === undefined ? 'A run that is starting or ending' : 'A run whose record cannot be read'
+  const run = record ? `The run ${record.id} of \`kobe node ${verbOf(record)}\`` : unreadable
+  if (life.state === 'Silent') return `${run} does not answer: ${describeSilence(life)}.`
+  if (life.state === 'Alive') return `${run} is alive, in ${life.holder}.`
+  if (writer === undefined) return 'There is no unfinished run.'
+  if (life.state === 'Ended') return `${run} is unfinished, and is not running.`
+  return `${run} is unfinished, and counts as dead, because its process has been silent since ${formatTimestamp(life.since)}.`
 }
 
 /** Tells the user of `kobe node check` about a run, whose cordons explain some findings. That user may lack the rights to see it. */
-export async function noteRun({ output, signal }: CommandContext, { client }: UserCluster): Promise<void> {
+export async function noteRun(context: CommandContext, cluster: UserCluster): Promise<void> {
   try {
-    const stored = await readRun(client)
-    if (stored) output.note(`kobe: ${describeLife(stored, await observePresence(client, { clock, signal }))}`)
+    const seen = await observeRun(context, cluster)
+    if (seen.writer !== undefined) context.output.note(`kobe: ${describeLife(seen)}`)
   } catch (error) {
     if (!isKubeError(error)) throw error
   }
 }
 
-function runView(record: RunRecord, { live }: Presence, cluster: UserCluster) {
+function runView(record: RunRecord, life: RunLife, cluster: UserCluster) {
   const { metadata, ...draft } = renderOperation(record)
   const stored = { ...draft, metadata: { ...metadata, name: record.id, uid: '' }, status: record.operation ?? {} }
   return {
     name: record.id,
     command: verbOf(record),
-    alive: live !== undefined,
+    alive: life.state === 'Alive',
+    silent: life.state === 'Silent',
     startedAt: record.startedAt,
     reason: record.options.reason,
     parts: record.parts ?? [],
@@ -61,49 +64,51 @@ function runView(record: RunRecord, { live }: Presence, cluster: UserCluster) {
       finishedCount(record) - failedTurns(record).filter(({ node }) => isFinished(record.commands.get(node))).length,
     total: record.nodes?.length ?? 0,
     needALook: nodesNeedingALook(record),
-    operation: viewOfRun(stored, record, cluster.context),
+    operation: viewOfRun(stored, record, cluster),
   }
 }
 
 type RunView = ReturnType<typeof runView>
 
-function printProgress(context: CommandContext, { operation, alive, done, total }: RunView): void {
+function printProgress(context: CommandContext, { operation, alive, done, total }: RunView, now: number): void {
   const { output } = context
   const { ended, message } = operation
   if (alive && !ended) {
-    printOperation(context, operation, 'the run')
+    printOperation(context, operation, 'the run', now)
     return
   }
   output.line(`${done} of ${plural(total, 'node')} done.`)
   if (message) output.say('', `${ended ? 'It ended with' : 'Last seen'}: ${plainMessage(operation)}`)
-  printGaps(output, operation)
+  printGaps(output, operation, now)
 }
 
-function printRun(context: CommandContext, run: RunView): void {
+function printRun(context: CommandContext, run: RunView, now: number): void {
   const { output } = context
   const [first, ...later] = run.parts
   for (const [verb, part] of Object.entries({ Started: first, Resumed: later.at(-1) }))
     if (part) output.line(`${verb} at ${part.startedAt} by ${describeUser(part)}.`)
   if (run.reason !== undefined) output.line(`Reason: ${run.reason}`)
-  printProgress(context, run)
+  printProgress(context, run, now)
   output.section(
     ['NEEDS A LOOK', 'WHY'],
     run.needALook.map(({ node, why }) => [node, why]),
   )
 }
 
-function nodeView(node: Node) {
+function nodeView(node: Node, now: number) {
   const { command: _ofRun, ...turn } = lastTurnOf(node) ?? {}
   return {
     name: node.metadata.name,
     ...(turn as Partial<LastTurn>),
+    succeededAt: lastSuccessOf(lastTurnOf(node), now),
     ...(isSuspectOfRun(node) && { outcome: 'Suspect' }),
   }
 }
 
 /** Lists the nodes that have waited longest for a success first. */
-function printNodes({ output }: CommandContext, nodes: readonly ReturnType<typeof nodeView>[]): void {
-  const ago = (time: string | undefined): string | undefined => time && `${since(time, clock.now())} ago`
+function printNodes({ output }: CommandContext, nodes: readonly ReturnType<typeof nodeView>[], now: number): void {
+  const ago = (time: string | undefined): string | undefined =>
+    isAhead(time, now) ? 'in the future' : time && `${since(time, now)} ago`
   const rows = nodes
     .toSorted((a, b) => (a.succeededAt ?? '').localeCompare(b.succeededAt ?? '') || compareNaturally(a.name, b.name))
     .map(({ name, succeededAt, outcome, time, seconds, run, user, reason }) => [
@@ -124,22 +129,22 @@ const describeExcluded = (names: readonly string[]): string =>
 
 export const showRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
-    const { output, signal } = context
-    const presence = await observePresence(cluster.client, { clock, signal })
-    const stored = await readRun(cluster.client)
-    const run = stored?.record && runView(stored.record, presence, cluster)
-    const { freezes } = presence.requests
+    const { output } = context
+    const seen = await observeRun(context, cluster)
+    const run = seen.record && runView(seen.record, seen.life, cluster)
+    const { freezes } = seen.requests
     const listed = await listNodes(cluster.client)
-    const nodes = listed.map(nodeView)
+    const now = cluster.clock.now()
+    const nodes = listed.map((node) => nodeView(node, now))
     // A live run removes the label itself, once it has verified the node.
-    const excluded = presence.live ? [] : listed.filter(isExcluded).map(({ metadata }) => metadata.name)
+    const excluded = seen.life.state === 'Alive' ? [] : listed.filter(isExcluded).map(({ metadata }) => metadata.name)
     await output.result({ context: cluster.context, server: cluster.server, run, freezes, nodes, excluded }, () => {
       output.line(describeCluster(cluster))
-      output.say('', describeLife(stored, presence))
+      output.say('', describeLife(seen))
       for (const freeze of freezes)
-        output.say('', `Frozen since ${freeze.since || 'an unknown time'}, ${describeRequest(freeze)}`, 'busy')
-      if (run) printRun(context, run)
-      printNodes(context, nodes)
+        output.say('', `Frozen since ${freeze.since || 'an unknown time'}: ${describeFreeze(freeze)}`, 'busy')
+      if (run) printRun(context, run, now)
+      printNodes(context, nodes, now)
       if (excluded.length > 0) output.say('', describeExcluded(excluded))
     })
   })

@@ -3,15 +3,30 @@
 import { formatDuration } from '../../../../api/duration.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { describeRequest, type RunRequest } from '../../../../core/maintain/requests.ts'
-import { systemClock as clock } from '../../../../kube/clock.ts'
-import { observePresence, updateLease } from '../../../../operator/maintain/run-lock.ts'
+import { asTyped } from '../../../../base/shell-quoted.ts'
+import { describeOutcome } from '../../../../core/maintain/command-stage.ts'
+import { describeFreeze, freezesToLift, type RunRequest, withFreeze } from '../../../../core/maintain/requests.ts'
+import {
+  commandsLeftRunning,
+  lifeOf,
+  type RunLife,
+  type RunState,
+  workerOf,
+} from '../../../../core/maintain/run-life.ts'
+import { observePresence, type Presence, updateLease } from '../../../../operator/maintain/run-lock.ts'
 import { readRun } from '../../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
-import { type CommandContext, type CommandInput, durationOption } from '../../../define-command.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  durationOption,
+  flagOf,
+  stringOption,
+} from '../../../define-command.ts'
 import { askUser, clusterError, connectUserCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { EXIT, UserError } from '../../../user-error.ts'
 import { clusterChoice, reasonOption } from '../kubeconfig-options.ts'
+import { RUN_DEFAULTS } from '../maintain/maintain-options.ts'
 import { GRANT_RIGHTS } from '../maintain/require-rights.ts'
 
 export async function inCluster(
@@ -30,110 +45,202 @@ export async function inCluster(
   }
 }
 
+type SeenRun = RunState & Pick<Presence, 'requests'>
+
+/** Reads the state of the run. That takes up to a few seconds while its Lease has a holder. */
+export async function observeRun(
+  { signal }: CommandContext,
+  { client, clock }: UserCluster,
+  before?: RunState,
+): Promise<SeenRun> {
+  const presence = await observePresence(client, { clock, signal })
+  const stored = await readRun(client)
+  // No command starts before the run has a record.
+  const commandTimeout = stored ? (stored.record?.options ?? RUN_DEFAULTS).commandTimeout : '0s'
+  const life = lifeOf(presence, commandTimeout, clock.now(), before?.life)
+  return { life, record: stored?.record, writer: stored?.writer, requests: presence.requests }
+}
+
+export const describeSilence = ({ holder, since, endsAt }: Extract<RunLife, { since: number }>): string =>
+  `${holder} has not renewed the lock since ${formatTimestamp(since)}. It may be dead, or be cut off while its commands go on, so it counts as working until ${formatTimestamp(endsAt)}, unless --resume or --abort takes over`
+
+/** Returns a `kobe node` command line for the cluster that this one has named. */
+function lineFor(input: CommandInput, verb: string, ...rest: string[]): string {
+  const target = (['kubeconfig', 'context'] as const).flatMap((name) =>
+    [stringOption(input, name) ?? []].flat().flatMap((value) => [flagOf(name), value]),
+  )
+  return ['kobe', 'node', verb, ...target, ...rest].map(asTyped).join(' ')
+}
+
 async function newRequest({ signal }: CommandContext, cluster: UserCluster, reason?: string): Promise<RunRequest> {
   const requestedBy = await askUser(cluster, signal)
-  return omitUndefined({ id: randomHex(8), requestedBy, since: formatTimestamp(clock.now()), reason })
+  return omitUndefined({ id: randomHex(8), requestedBy, since: formatTimestamp(cluster.clock.now()), reason })
 }
 
 /** A run reads its Lease every two seconds, so only one that is suspended or cut off takes this long. */
 const ACKNOWLEDGEMENT_MS = 30_000
 
-/** Returns the process of the run, or undefined if none is alive. A wrong "none" would promise too much, so this takes its time. */
-const liveProcess = async ({ signal }: CommandContext, { client }: UserCluster): Promise<string | undefined> =>
-  (await observePresence(client, { clock, signal, isThorough: true })).live
+const isAcknowledged = ({ record }: RunState, { id }: RunRequest): boolean =>
+  record?.acknowledged?.includes(id) === true
 
-/** Returns the name of the live run once it has acknowledged the request, or undefined if no run is alive. */
-async function acknowledgement(
-  context: CommandContext,
-  cluster: UserCluster,
-  { id }: RunRequest,
-): Promise<string | undefined> {
-  const deadline = clock.monotonic() + ACKNOWLEDGEMENT_MS
-  for (;;) {
-    const live = await liveProcess(context, cluster)
-    const { record } = (await readRun(cluster.client)) ?? {}
-    if (record?.acknowledged?.includes(id)) return record.id
-    if (live === undefined) return undefined
-    if (clock.monotonic() >= deadline)
-      throw new UserError(`the run has not acknowledged the request within ${formatDuration(ACKNOWLEDGEMENT_MS)}`, {
-        why: `${live} holds the lock; it may be waiting for a confirmation, or be an earlier release, which takes no requests`,
-        fix: 'stop it on that machine with Ctrl-C or `kill -INT`; the request stays stored',
-        exitCode: EXIT.timeout,
-      })
-  }
+function unacknowledged({ life }: RunState, ...advice: string[]): UserError {
+  const within = `within ${formatDuration(ACKNOWLEDGEMENT_MS)}`
+  if (life.state === 'Silent')
+    return new UserError(`the run does not answer, and has not acknowledged the request ${within}`, {
+      why: describeSilence(life),
+      fix: ['check that machine; the request stays stored, and the run obeys it if it returns', ...advice].join('. '),
+      exitCode: EXIT.timeout,
+    })
+  return new UserError(`the run has not acknowledged the request ${within}`, {
+    why: `${workerOf(life)} holds the lock; it may be waiting for a confirmation, or be an earlier release, which takes no requests`,
+    fix: ['stop it on that machine with Ctrl-C or `kill -INT`; the request stays stored', ...advice].join('. '),
+    exitCode: EXIT.timeout,
+  })
 }
 
 export const freezeRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
+    const { output } = context
     const freeze = await newRequest(context, cluster, reasonOption(input))
-    await updateLease(cluster.client, (holder, requests) => {
-      const others = requests.freezes.filter(({ requestedBy }) => requestedBy !== freeze.requestedBy)
-      return { holder, requests: { ...requests, freezes: [...others, freeze] } }
-    })
-    const run = await acknowledgement(context, cluster, freeze)
-    await context.output.result({ context: cluster.context, freeze, run }, () => {
+    await updateLease(cluster.client, (holder, requests) => ({
+      holder,
+      requests: { ...requests, freezes: withFreeze(requests.freezes, freeze) },
+    }))
+    const deadline = cluster.clock.monotonic() + ACKNOWLEDGEMENT_MS
+    let seen = await observeRun(context, cluster)
+    while (!isAcknowledged(seen, freeze) && workerOf(seen.life) !== undefined) {
+      if (cluster.clock.monotonic() >= deadline) throw unacknowledged(seen)
+      seen = await observeRun(context, cluster, seen)
+    }
+    const run = isAcknowledged(seen, freeze) ? seen.record?.id : undefined
+    const others = seen.requests.freezes.filter(({ id }) => id !== freeze.id)
+    await output.result({ context: cluster.context, freeze, run, others }, () => {
       const pausing = run === undefined ? 'No run is working' : `${run} pauses after the nodes in progress`
-      context.output.line(`Runs are frozen in ${cluster.context}. ${pausing}, and none starts or resumes.`)
-      context.output.line("This does not hold Kobe's operator, which `kobe node freeze CLUSTER` does.")
+      output.line(`Runs are frozen in ${cluster.context}. ${pausing}, and none starts or resumes.`)
+      for (const other of others) output.line(`This also holds: ${describeFreeze(other)}`)
+      if (others.length > 0) output.line(`To lift only yours, run \`${lineFor(input, 'unfreeze', '--id', freeze.id)}\`.`)
+      output.line("This does not hold Kobe's operator, which `kobe node freeze CLUSTER` does.")
     })
   })
 
 export const unfreezeRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
-    const user = await askUser(cluster, context.signal)
-    let lifted: RunRequest[] = []
-    let holding: RunRequest[] = []
+    const id = stringOption(input, 'id')
+    const asked = { user: await askUser(cluster, context.signal), id, all: input.options.all }
+    let lifted: readonly RunRequest[] = []
+    let holding: readonly RunRequest[] = []
     await updateLease(cluster.client, (holder, requests) => {
-      lifted = requests.freezes.filter(({ requestedBy }) => input.options.all || requestedBy === user)
+      lifted = freezesToLift(requests.freezes, asked)
       holding = requests.freezes.filter((freeze) => !lifted.includes(freeze))
       return lifted.length === 0 ? undefined : { holder, requests: { ...requests, freezes: holding } }
     })
-    const lines = lifted.map((freeze) => `lifted: the freeze ${describeRequest(freeze)}`)
+    const lines = lifted.map((freeze) => `lifted: ${describeFreeze(freeze)}`)
+    const unknown = id !== undefined && lifted.length === 0 ? `there is no freeze ${id}, and ` : ''
     if (holding.length > 0)
-      throw new UserError(`runs are still frozen in ${cluster.context}`, {
-        why: [...lines, ...holding.map((freeze) => `holds: the freeze ${describeRequest(freeze)}`)].join('; '),
-        fix: 'ask whoever froze it, or add --all to lift every freeze',
+      throw new UserError(`${unknown}runs are still frozen in ${cluster.context}`, {
+        why: [...lines, ...holding.map((freeze) => `holds: ${describeFreeze(freeze)}`)].join('; '),
+        fix: `ask whoever froze it; lift one freeze with \`${lineFor(input, 'unfreeze', '--id', 'ID')}\`, or add --all to lift every freeze`,
       })
     await context.output.result({ context: cluster.context, lifted }, () => {
       for (const line of [...lines, `Runs are not frozen in ${cluster.context}.`]) context.output.line(line)
     })
   })
 
-async function awaitEnd(
+/** Returns a sentence for a scheduled run, which a cancellation does not keep from starting again. */
+const nextNight = (input: CommandInput, ...states: RunState[]): string[] =>
+  states.some(({ record }) => record?.options.scheduled)
+    ? [`The run is scheduled, so the next night goes on unless you run \`${lineFor(input, 'freeze')}\``]
+    : []
+
+interface Cancelling {
+  readonly cancel: RunRequest & { readonly holder: string }
+  /** How long to wait for the end of the process once it has acknowledged the request, or undefined for no wait. */
+  readonly waitMs: number | undefined
+  readonly advice: (state: RunState) => string[]
+}
+
+/** Throws unless the end of the cancelled process means that nothing of the run goes on. */
+function requireCleanEnd({ cancel, advice }: Cancelling, last: RunState, next: RunState): void {
+  const running = commandsLeftRunning(last, next)
+  const successor = workerOf(next.life)
+  if (successor !== undefined && ![last, next].some((one) => isAcknowledged(one, cancel)))
+    throw new UserError('another process has taken over, and nobody has acknowledged the request', {
+      why: `the request was for ${cancel.holder}, and ${successor} now holds the lock`,
+      fix: ['to stop that one too, cancel again', ...advice(next)].join('. '),
+      exitCode: EXIT.timeout,
+    })
+  if (running.length > 0)
+    throw new UserError('the run has ended, but a command of it may still be running', {
+      why: running.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
+      fix: [`check the node, and ${cancel.holder}`, ...advice(next)].join('. '),
+      exitCode: EXIT.timeout,
+    })
+}
+
+const notEnded = ({ life }: RunState, ...advice: string[]): UserError =>
+  new UserError('the run is cancelled, but has not ended within --timeout', {
+    why: life.state === 'Silent' ? `it does not answer: ${describeSilence(life)}` : undefined,
+    fix: ['see its nodes in progress with `kobe node status`', ...advice].join('. '),
+    exitCode: EXIT.timeout,
+  })
+
+/** Follows the process until it has ended, or, without a wait, until it has acknowledged the request. Returns the last state. */
+async function followCancel(
   context: CommandContext,
   cluster: UserCluster,
-  holder: string,
-  timeoutMs?: number,
-): Promise<void> {
-  const deadline = clock.monotonic() + (timeoutMs ?? Number.POSITIVE_INFINITY)
-  while ((await liveProcess(context, cluster)) === holder)
-    if (clock.monotonic() >= deadline)
-      throw new UserError('the run is cancelled, but has not ended within --timeout', {
-        fix: 'see its nodes in progress with `kobe node status`',
-        exitCode: EXIT.timeout,
-      })
+  cancelling: Cancelling,
+  first: RunState,
+): Promise<RunState> {
+  const { cancel, waitMs, advice } = cancelling
+  const { clock } = cluster
+  let last = first
+  async function look(): Promise<void> {
+    const next = await observeRun(context, cluster, last)
+    if (workerOf(next.life) !== cancel.holder) requireCleanEnd(cancelling, last, next)
+    noteSilence(context, last, next)
+    last = next
+  }
+  /** Looks until `isEnough` says so or the process has ended, and throws what `late` returns after `ms`. */
+  async function watch(ms: number, late: typeof notEnded, isEnough: () => boolean): Promise<void> {
+    const deadline = clock.monotonic() + ms
+    while (workerOf(last.life) === cancel.holder && !isEnough()) {
+      if (clock.monotonic() >= deadline) throw late(last, ...advice(last))
+      await look()
+    }
+  }
+  await watch(ACKNOWLEDGEMENT_MS, unacknowledged, () => isAcknowledged(last, cancel))
+  if (waitMs !== undefined) await watch(waitMs, notEnded, () => false)
+  return last
+}
+
+function noteSilence({ output }: CommandContext, last: RunState | undefined, { life }: RunState): void {
+  if (life.state === 'Silent' && last?.life.state !== 'Silent')
+    output.note(`kobe: the run does not answer: ${describeSilence(life)}`)
 }
 
 export const cancelRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
-    const timeoutMs = durationOption(input, 'timeout')
-    const live = await liveProcess(context, cluster)
-    if (live === undefined)
+    const { output } = context
+    const waitMs = durationOption(input, 'timeout') ?? (input.options.wait ? Number.POSITIVE_INFINITY : undefined)
+    const first = await observeRun(context, cluster)
+    const advice = (state: RunState): string[] => nextNight(input, first, state)
+    const holder = workerOf(first.life)
+    if (holder === undefined)
       throw new UserError(`no run is working in ${cluster.context}`, {
         fix: 'to give up an unfinished run, use --abort; to keep runs from starting, use `kobe node freeze`',
         exitCode: EXIT.notFound,
       })
-    const cancel = { ...(await newRequest(context, cluster)), holder: live }
-    await updateLease(cluster.client, (holder, requests) =>
-      holder === live ? { holder, requests: { ...requests, cancel } } : undefined,
+    const cancel = { ...(await newRequest(context, cluster)), holder }
+    await updateLease(cluster.client, (present, requests) =>
+      present === holder ? { holder, requests: { ...requests, cancel } } : undefined,
     )
-    const run = await acknowledgement(context, cluster, cancel)
-    const waits = input.options.wait === true || timeoutMs !== undefined
-    if (waits) await awaitEnd(context, cluster, live, timeoutMs)
-    const ended = waits || run === undefined
-    await context.output.result({ context: cluster.context, run, ended }, () =>
-      context.output.line(
-        `${run ?? 'The run'} ${ended ? 'has ended' : 'ends after the nodes in progress'}; \`kobe node status\` says what is left.`,
-      ),
-    )
+    noteSilence(context, undefined, first)
+    const last = await followCancel(context, cluster, { cancel, waitMs, advice }, first)
+    const run = (last.record ?? first.record)?.id
+    const ended = workerOf(last.life) !== holder
+    await output.result({ context: cluster.context, run, ended, scheduled: advice(last).length > 0 }, () => {
+      const end = ended ? 'has ended' : 'ends after the nodes in progress'
+      output.line(`${run ?? 'The run'} ${end}; \`kobe node status\` says what is left.`)
+      for (const sentence of advice(last)) output.line(`${sentence}.`)
+    })
   })

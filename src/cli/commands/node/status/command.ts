@@ -17,6 +17,8 @@ export const nodeStatusCommand = defineCommand({
   details: [
     'With a cluster, shows its current or last operation node by node, and lists the earlier ones. Without one, lists the',
     'operations of all clusters, running ones first. With --follow, output and exit codes are those of `kobe node rollout`.',
+    '',
+    'With --context, says whether the run of that cluster is alive, does not answer or has ended, and lists its freezes.',
   ].join('\n'),
   examples: [
     ['kobe node status', 'operations of all clusters'],
