@@ -4,6 +4,7 @@ import { Argument, type Command, Option } from 'commander'
 import type { ArgumentDefinition, CommandDefinition, CommandInput, OptionDefinition } from './define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 import { commandHelp } from './help/render-help.ts'
+import { usageError } from './user-error.ts'
 
 /** The callback that runs a command once its command line has been parsed and validated. */
 export type Invoke = (command: Command, definition: CommandDefinition, input: CommandInput) => Promise<void>
@@ -110,6 +111,12 @@ export function toOption({ flags, description, choices, repeatable, ...more }: O
   if (more.default !== undefined) option.default(more.default)
   if (repeatable) {
     option.argParser((value: string, previous: readonly string[] | undefined) => [...(previous ?? []), value])
+  }
+  if (more.once) {
+    option.argParser((value: string, previous: string | undefined) => {
+      if (previous === undefined) return value
+      throw usageError(`${option.long} is given more than once`, 'give it once, and repeat the command for each')
+    })
   }
   return option
 }

@@ -77,6 +77,8 @@ export interface OptionDefinition {
   readonly hidden?: boolean
   /** Whether the option may be given more than once. Its value is then an array. */
   readonly repeatable?: boolean
+  /** Whether a second value is refused, because a user could expect the command to act on both. Otherwise the last one wins. */
+  readonly once?: boolean
   readonly choices?: readonly string[]
   readonly complete?: ValueKind
 }

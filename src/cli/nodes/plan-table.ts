@@ -71,7 +71,7 @@ function summaryOf(
   ]
 }
 
-const LABEL_WIDTH = 12
+export const LABEL_WIDTH = 12
 const ALARMS = ['Warning', 'Blocked', 'Refused']
 const MAX_NOTES_OF_A_REASON = 6
 

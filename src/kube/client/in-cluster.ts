@@ -6,7 +6,7 @@ import type { Clock } from '../clock.ts'
 import { type Connection, KubeconfigError } from './connection.ts'
 import { readToken, rotating } from './rotating-files.ts'
 
-const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
+export const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 
 /** The usual address of the API server inside a cluster. */
 export const IN_CLUSTER_SERVER = 'https://kubernetes.default.svc'

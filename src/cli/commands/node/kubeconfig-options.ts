@@ -1,5 +1,5 @@
 /** The options of commands that talk to a cluster directly, with the user's own kubeconfig. */
-import { delimiter, join, resolve } from 'node:path'
+import { delimiter, resolve } from 'node:path'
 import {
   type CommandContext,
   type CommandInput,
@@ -16,8 +16,9 @@ export const KUBECONFIG_OPTIONS: readonly OptionDefinition[] = [
     flags: '--kubeconfig <file>',
     description: 'kubeconfig of the cluster (default: the files in KUBECONFIG, else ~/.kube/config)',
     complete: 'file',
+    once: true,
   },
-  { flags: '--context <name>', description: 'context of the kubeconfig (default: its current context)' },
+  { flags: '--context <name>', description: 'context of the kubeconfig (default: its current context)', once: true },
 ]
 
 export interface ClusterChoice {
@@ -30,16 +31,25 @@ export interface ClusterChoice {
   readonly mayUsePod: boolean
 }
 
-export function clusterChoice({ env, cwd }: CommandContext, input: CommandInput): ClusterChoice {
+const listedKubeconfigs = ({ env, cwd }: CommandContext): string[] =>
+  (env.kubeconfig?.split(delimiter) ?? []).filter(Boolean).map((path) => resolve(cwd, path))
+
+/** Returns the files that kubectl reads if it gets no `--kubeconfig`. */
+export function defaultKubeconfigs(caller: CommandContext): string[] {
+  const listed = listedKubeconfigs(caller)
+  return listed.length > 0 ? listed : [resolve(caller.cwd, caller.env.home, '.kube', 'config')]
+}
+
+export function clusterChoice(caller: CommandContext, input: CommandInput): ClusterChoice {
   const [file, context] = (['kubeconfig', 'context'] as const).map((name) => {
     const value = stringOption(input, name)
     // An empty value is refused, so that an unset shell variable in `--context "$CTX"` does not silently select the default cluster.
     if (value === '') throw usageError(`--${name} is empty`, 'give it a value, or remove it')
     return value
   })
-  const named = file === undefined ? (env.kubeconfig?.split(delimiter).filter(Boolean) ?? []) : [file]
-  const files = named.length > 0 ? named.map((path) => resolve(cwd, path)) : [join(env.home, '.kube', 'config')]
-  return { files, context, mayUsePod: env.inCluster && named.length === 0 && context === undefined }
+  const files = file === undefined ? defaultKubeconfigs(caller) : [resolve(caller.cwd, file)]
+  const isNamed = (file ?? context) !== undefined || listedKubeconfigs(caller).length > 0
+  return { files, context, mayUsePod: caller.env.inCluster && !isNamed }
 }
 
 /** The same options for a command that otherwise takes the name of a ManagedCluster. */
@@ -49,8 +59,9 @@ export const RUN_TARGET_OPTIONS: readonly OptionDefinition[] = [
     description:
       'in place of a name: act on the run of `kobe node maintain` or `retire` in the cluster of this kubeconfig',
     complete: 'file',
+    once: true,
   },
-  { flags: '--context <name>', description: 'the same, for this context of your kubeconfig' },
+  { flags: '--context <name>', description: 'the same, for this context of your kubeconfig', once: true },
 ]
 
 /**

@@ -16,12 +16,13 @@ import { mapConcurrently } from '../../../../kube/map-concurrently.ts'
 import type { Answers } from '../../../../operator/maintain/choose-nodes.ts'
 import type { RunStore } from '../../../../operator/maintain/run-store.ts'
 import type { CommandContext } from '../../../define-command.ts'
+import type { CommandSession } from './command-cluster.ts'
 import { lastLineReader, runWithOutput } from './node-command.ts'
 import { askTimeoutMs } from './request.ts'
-import { isText, refusal, type Session } from './session.ts'
+import { isText, refusal } from './session.ts'
 import { OR_SKIP, skipLine } from './way-out.ts'
 
-type AskingSession = Session & { readonly store: RunStore }
+type AskingSession = CommandSession & { readonly store: RunStore }
 
 const AT_A_TIME = 4
 /** How many characters of a command's stdout are judged. */
@@ -41,12 +42,12 @@ interface Answer {
  * than `tolerated`, no further node is started, because each one could take the whole timeout.
  */
 async function askEach(
-  { context, request, store }: AskingSession,
+  { context, request, store, commandCluster: cluster }: AskingSession,
   { command, tolerated = 0 }: { command: readonly string[]; tolerated?: number },
   nodes: readonly Node[],
   refuses: (outcome: CommandOutcome, values: CommandValues, stdout: readonly string[]) => boolean,
 ): Promise<Answer[]> {
-  const task = { command, timeoutMs: askTimeoutMs(store.record.options), signal: context.signal }
+  const task = { command, cluster, timeoutMs: askTimeoutMs(store.record.options), signal: context.signal }
   let refusals = 0
   const all = nodes.map((node) => valuesOf(node, request.verb === 'retire'))
   const answers = await mapConcurrently(all, AT_A_TIME, async (values): Promise<Answer[]> => {

@@ -3,9 +3,7 @@
  * confirmation; `follow-run.ts` then drives the run.
  */
 
-import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { delimiter } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
 import { parseDuration } from '../../../../api/duration.ts'
 import { hasReadyCondition } from '../../../../api/node-facts.ts'
@@ -29,11 +27,12 @@ import { observePresence, RunLock } from '../../../../operator/maintain/run-lock
 import { RunStore, readRun, type StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
 import { type CommandContext, type CommandInput, listOption } from '../../../define-command.ts'
-import { clusterError, connectUserCluster, describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
+import { clusterError, connectUserCluster, describeCluster } from '../../../host/user-cluster.ts'
 import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
-import { type ClusterChoice, clusterChoice } from '../kubeconfig-options.ts'
+import { clusterChoice, defaultKubeconfigs } from '../kubeconfig-options.ts'
 import { abortRun } from './abort.ts'
 import { askOnlyIf, requirePlaysFor, warnOfShellSyntax } from './ask-nodes.ts'
+import { CommandCluster, type CommandSession } from './command-cluster.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from './complete-plan.ts'
 import { refuseEarlierSuspects } from './earlier-suspects.ts'
 import { endRun } from './end-run.ts'
@@ -83,6 +82,7 @@ export async function runRequest(
   const closing = new AbortController()
   const choice = clusterChoice(context, input)
   const cluster = connectUserCluster({ ...context, signal: closing.signal }, choice)
+  const commandCluster = new CommandCluster(cluster, { ofRun: choice.files, ofCaller: defaultKubeconfigs(context) })
   const lock = new RunLock(cluster.client, `process ${process.pid} on ${hostname()} (${randomHex(4)})`, clock)
   // Ctrl-C closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   signal.addEventListener('abort', () => lock.wasAcquired || closing.abort(), { once: true })
@@ -99,7 +99,9 @@ export async function runRequest(
     await requireRights(session, RUN_RIGHTS)
     const [resolved, stored] = await findRun(session)
     if (request.mode === 'abort') return await abortRun(session, stored)
-    return await planAndRun({ ...session, request: resolved }, stored, choice)
+    // A file that cannot be written must refuse the run before a node is drained.
+    if (request.command.length > 0) commandCluster.variablesFor(request.command)
+    return await planAndRun({ ...session, request: resolved, commandCluster }, stored)
   } catch (error) {
     if (!lock.wasAcquired) signal.throwIfAborted()
     const explained = clusterError(cluster, error, GRANT_RIGHTS)
@@ -108,6 +110,7 @@ export async function runRequest(
   } finally {
     await lock.release().catch((error) => output.note(`kobe: the lock is left to expire: ${errorMessage(error)}`))
     closing.abort()
+    commandCluster.close()
   }
 }
 
@@ -139,16 +142,7 @@ async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | 
   return resumed
 }
 
-/**
- * Returns the environment variables that tell the `--healthy-if` and `--next-if` commands which cluster the run works
- * on. Without them, a check that calls kubectl would use the current context, which may be another cluster.
- */
-function clusterVariables({ files, mayUsePod }: ClusterChoice, { context }: UserCluster): Record<string, string> {
-  const usesPod = mayUsePod && !files.some((file) => existsSync(file))
-  return usesPod ? {} : { KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: context }
-}
-
-async function planAndRun(asked: Session, stored: StoredRun | undefined, choice: ClusterChoice): Promise<ExitCode> {
+async function planAndRun(asked: CommandSession, stored: StoredRun | undefined): Promise<ExitCode> {
   const session = { ...asked, request: withChangedRetried(asked.request, stored?.record) }
   const { context, request, cluster, lock } = session
   const nodes = await listNodes(cluster.client)
@@ -156,10 +150,11 @@ async function planAndRun(asked: Session, stored: StoredRun | undefined, choice:
   const record = request.mode === 'start' ? newRecord(request, stored, nodes) : recordToResume(request, stored, nodes)
   await requirePlaceholders(session, roomOf(record.options))
   const store = new RunStore(cluster.client, lock, record, stored)
-  const checks = new RunChecks(session, record.options, clusterVariables(choice, cluster))
+  const checks = new RunChecks(session, record.options)
   const ending = new AbortController()
   const task = {
     command: request.command,
+    cluster: session.commandCluster,
     timeoutMs: parseDuration(record.options.commandTimeout) ?? 0,
     signal: ending.signal,
   }
@@ -216,7 +211,7 @@ async function planToShow(request: MaintainRequest, plan: RolloutPlan, checks: R
 }
 
 /** Chooses the nodes, and returns the plan with the refusals and notes of the command line. */
-async function makePlan(run: Session & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
+async function makePlan(run: CommandSession & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
   const { context, request, runner, store } = run
   const { onlyIf, isNextNight } = request
   const choice = await chooseNodes({

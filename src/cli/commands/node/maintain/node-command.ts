@@ -10,11 +10,13 @@ import type { CommandOutcome } from '../../../../core/maintain/record.ts'
 import { type CommandValues, valuesProblem, variablesOf, withValues } from '../../../../core/maintain/targets.ts'
 import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import { systemClock } from '../../../../kube/clock.ts'
+import { shownPath } from '../../../../net/shown-path.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { canFindProgram } from '../../../processes/find-program.ts'
 import { ignoringGone, trackProcessTree } from '../../../processes/process-tree.ts'
 import { DEFAULT_GRACE_PERIOD_MS } from '../../../processes/run-child.ts'
 import { usageError } from '../../../user-error.ts'
+import type { CommandCluster } from './command-cluster.ts'
 import type { LineReader } from './line-feed.ts'
 import { type OutputPipe, openOutputPipe } from './output-pipe.ts'
 
@@ -22,8 +24,7 @@ interface NodeCommand {
   readonly command: readonly string[]
   /** The node's values for placeholders such as `{node}`. Undefined for a command that is about the whole cluster. */
   readonly values: CommandValues | undefined
-  /** Additional environment variables for the command. */
-  readonly env?: Readonly<Record<string, string>>
+  readonly cluster: CommandCluster
   readonly timeoutMs: number
   /** The signal that kills the command when it is aborted. */
   readonly signal: AbortSignal
@@ -42,10 +43,10 @@ const MAX_STORING_MS = 1_000
  * skipped on Windows, which has other lookup rules, and if the program's name has a placeholder.
  */
 export function requireProgram([program]: readonly string[], cwd: string): void {
-  if (program === undefined || /^\S*\{(node|address|machine)\}/.test(program) || process.platform === 'win32') return
-  if (canFindProgram(program, cwd)) return
+  if (program === undefined || process.platform === 'win32') return
+  if (/^\S*\{(node|address|machine|context)\}/.test(program) || canFindProgram(program, cwd)) return
   throw usageError(
-    `${program} was not found, or is not executable`,
+    `${shownPath(program, cwd)} was not found, or is not executable`,
     "check its name and permissions; no shell is used, so pipes and the like need `sh -c '...'`",
   )
 }
@@ -123,19 +124,20 @@ export async function runWithOutput(
 }
 
 async function supervise(
-  { command, values, timeoutMs, signal, env: further }: NodeCommand,
+  { command, values, timeoutMs, signal, cluster }: NodeCommand,
   cwd: string,
   outputs: readonly OutputPipe[],
 ): Promise<CommandOutcome> {
   const problem = values && valuesProblem(values, command)
   if (problem !== undefined) throw new Error(problem)
-  const [program = '', ...args] = values ? withValues(command, values) : command
+  const words = values ? withValues(command, values) : command
+  const [program = '', ...args] = words.map((word) => word.replaceAll('{context}', () => cluster.context))
   // Without a terminal, ssh may ask for a password in a window. `SSH_ASKPASS_REQUIRE=never` prevents that, unless the
   // user's environment overrides it.
   const env = {
     SSH_ASKPASS_REQUIRE: 'never',
     ...processEnv(),
-    ...further,
+    ...cluster.variablesFor(command, values?.node),
     ...(values && variablesOf(values)),
   }
   const child = spawn(program, args, {

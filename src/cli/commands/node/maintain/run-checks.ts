@@ -10,9 +10,10 @@ import { valuesOf } from '../../../../core/maintain/targets.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import type { RunnerChecks } from '../../../../operator/maintain/runner-checks.ts'
 import type { CommandContext } from '../../../define-command.ts'
+import type { CommandCluster, CommandSession } from './command-cluster.ts'
 import { lastLineReader, runWithOutput } from './node-command.ts'
 import { askTimeoutMs } from './request.ts'
-import { isText, refusal, type Session } from './session.ts'
+import { isText, refusal } from './session.ts'
 
 interface CheckResult {
   readonly check: RunCheck
@@ -32,18 +33,17 @@ export class RunChecks implements RunnerChecks {
   readonly all: readonly RunCheck[]
   readonly timeoutMs: number
   readonly #context: CommandContext
-  readonly #env: Readonly<Record<string, string>>
+  readonly #cluster: CommandCluster
   /** Whether each check passed the last time. This map and `#lastFailures` are keyed by `titleOf(result)`. */
   readonly #passes = new Map<string, boolean>()
   readonly #lastFailures = new Map<string, CheckResult>()
   readonly #calls = new Set<Promise<unknown>>()
 
-  /** `env` has the environment variables that tell the checks which cluster the run works on. */
-  constructor({ context, request }: Session, options: RunOptions, env: Readonly<Record<string, string>>) {
+  constructor({ context, request, commandCluster }: CommandSession, options: RunOptions) {
     this.all = request.checks
     this.timeoutMs = askTimeoutMs(options)
     this.#context = context
-    this.#env = env
+    this.#cluster = commandCluster
   }
 
   readonly run: RunnerChecks['run'] = async (check, node, signal) => {
@@ -113,7 +113,7 @@ export class RunChecks implements RunnerChecks {
   async #call(check: RunCheck, node: Node | undefined, signal: AbortSignal): Promise<CheckResult> {
     const last = lastLineReader()
     const values = node && valuesOf(node)
-    const task = { command: check.command, values, env: this.#env, timeoutMs: this.timeoutMs, signal }
+    const task = { command: check.command, values, cluster: this.#cluster, timeoutMs: this.timeoutMs, signal }
     const call = runWithOutput(this.#context, task, [last])
     this.#calls.add(call)
     const outcome = await call.finally(() => this.#calls.delete(call))

@@ -9,7 +9,8 @@ import type { PlannedMove, RolloutPlan } from '../../../../core/nodes/state/clus
 import { rolloutPlanView } from '../../../../http/clusters/rollout-plan-view.ts'
 import { type Choice, plannedNodes } from '../../../../operator/maintain/choose-nodes.ts'
 import type { OperationRunner } from '../../../../operator/maintain/operation-runner.ts'
-import { printPlan } from '../../../nodes/plan-table.ts'
+import { LABEL_WIDTH, printPlan } from '../../../nodes/plan-table.ts'
+import type { CommandSession } from './command-cluster.ts'
 import { isText, type Session } from './session.ts'
 
 export function warnWithoutPlaceholder({ context, request: { verb, command, onlyIf = [] } }: Session): void {
@@ -31,17 +32,23 @@ function printSkipped(context: Session['context'], skipped: Choice['skipped']): 
 }
 
 export async function showPlan(
-  { context, request, cluster }: Session,
+  { context, request, cluster, commandCluster }: CommandSession,
   runner: OperationRunner,
   { plan, skipped }: Choice,
   record: RunRecord,
 ): Promise<void> {
   const { output, format } = context
-  const view = { ...rolloutPlanView(plan, runner.cluster), cluster: cluster.context, server: cluster.server, skipped }
+  const { otherContext: caller } = commandCluster
+  const where = { cluster: cluster.context, server: cluster.server, ...(caller && { caller }) }
+  const view = { ...rolloutPlanView(plan, runner.cluster), ...where, skipped }
   printSkipped(context, skipped)
   const print = (subject?: Parameters<typeof printPlan>[2]): void => {
     printMoves(context, plan.moves)
     printPlan(context, view, subject)
+    if (caller === undefined) return
+    const own = caller.context === cluster.context ? `${caller.context} at ${caller.server}` : caller.context
+    const text = `in your commands, kubectl uses ${cluster.context}, and not your current context ${own}`
+    output.say('Context'.padEnd(LABEL_WIDTH), text)
   }
   if (request.isDryRun) return await output.result(view, () => print())
   if (format === 'json') return output.event({ event: 'plan', plan: view })

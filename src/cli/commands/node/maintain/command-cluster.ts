@@ -1,0 +1,139 @@
+/**
+ * Points the user's commands at the cluster of the run. kubectl has no variable for a context, but it takes the current
+ * context from the first file in KUBECONFIG that has one. Kobe puts such a file in front, and copies no credential.
+ */
+
+import { hash } from 'node:crypto'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join, resolve } from 'node:path'
+import { errorMessage } from '../../../../base/error-message.ts'
+import { contentOf } from '../../../../client/save-file.ts'
+import { KubeconfigError } from '../../../../kube/client/connection.ts'
+import { SERVICE_ACCOUNT_DIR } from '../../../../kube/client/in-cluster.ts'
+import { parseKubeconfig } from '../../../../kube/client/kubeconfig.ts'
+import { type Fields, fieldsOf, text } from '../../../../kube/client/kubeconfig-fields.ts'
+import { mergeKubeconfigFiles } from '../../../../kube/client/kubeconfig-files.ts'
+import type { UserCluster } from '../../../host/user-cluster.ts'
+import { UserError } from '../../../user-error.ts'
+import type { Session } from './session.ts'
+
+export type CommandSession = Session & { readonly commandCluster: CommandCluster }
+
+type RunCluster = Pick<UserCluster, 'context' | 'server' | 'credentials'>
+
+interface KubeconfigFiles {
+  readonly ofRun: readonly string[]
+  /** The files that kubectl would read outside of the run. */
+  readonly ofCaller: readonly string[]
+}
+
+/** Returns the merged kubeconfig, which is empty if kubectl could not use these files either. */
+function readConfig(files: readonly string[]): Fields {
+  try {
+    return parseKubeconfig({ text: mergeKubeconfigFiles(files) })
+  } catch (error) {
+    if (error instanceof KubeconfigError) return {}
+    throw error
+  }
+}
+
+const entriesOf = (config: Fields, part: string): Fields[] => [config[`${part}s`] ?? []].flat().map(fieldsOf)
+
+const entryOf = (config: Fields, part: string, name: unknown): Fields =>
+  fieldsOf(entriesOf(config, part).find((entry) => entry['name'] === name)?.[part])
+
+/** Returns the server of the current context in the form of `UserCluster.server`, which is safe to print. */
+function currentServer(config: Fields): string | undefined {
+  const { cluster } = entryOf(config, 'context', config['current-context'])
+  const url = URL.parse(text(entryOf(config, 'cluster', cluster), 'server') ?? '')
+  return url === null ? undefined : url.origin + url.pathname.replace(/\/$/, '')
+}
+
+/** The first file to define a name wins, so a shared name would lead a context of the second kubeconfig into the wrong cluster. */
+const shareNames = (first: Fields, second: Fields): boolean =>
+  ['cluster', 'user'].some((part) => {
+    const names = new Set(entriesOf(first, part).map(({ name }) => name))
+    return entriesOf(second, part).some(({ name }) => names.has(name))
+  })
+
+/** Gives the pod's ServiceAccount a context, so that `kubectl --context {context}` also works in a pod. */
+const podEntries = ({ context: name, server }: RunCluster): Fields => ({
+  contexts: [{ name, context: { cluster: name, user: name } }],
+  clusters: [{ name, cluster: { server, 'certificate-authority': join(SERVICE_ACCOUNT_DIR, 'ca.crt') } }],
+  users: [{ name, user: { tokenFile: join(SERVICE_ACCOUNT_DIR, 'token') } }],
+})
+
+export class CommandCluster {
+  /** The value of `{context}`. */
+  readonly context: string
+  /** The current context outside of the run, if it is not the run's. */
+  readonly otherContext: { readonly context: string; readonly server: string | undefined } | undefined
+  readonly #firstFile: string
+  readonly #files: readonly string[]
+  readonly #ofCaller: Readonly<Record<string, string>>
+  /** Whether kubectl reaches the run's cluster even without a file in front. */
+  readonly #isCurrent: boolean
+  /** The temporary folders, by their parents. */
+  readonly #folders = new Map<string, string>()
+
+  constructor(cluster: RunCluster, { ofRun, ofCaller }: KubeconfigFiles) {
+    const { context } = cluster
+    const usesPod = cluster.credentials.inCluster === true
+    const [run, caller] = [readConfig(ofRun), readConfig(ofCaller)]
+    const own = { context: text(caller, 'current-context') ?? '', server: currentServer(caller) }
+    const isOther = own.context !== '' && (own.context !== context || own.server !== cluster.server)
+    // The caller's files stay in the list if they can, so that a command may still name one of their contexts.
+    const keepsCaller = entriesOf(caller, 'context').length > 0 && !shareNames(run, caller)
+    const first = { apiVersion: 'v1', kind: 'Config', 'current-context': context }
+    this.context = context
+    this.otherContext = isOther ? own : undefined
+    this.#firstFile = JSON.stringify(usesPod ? { ...first, ...podEntries(cluster) } : first)
+    this.#files = usesPod ? [] : [...ofRun, ...(keepsCaller ? ofCaller : [])]
+    this.#ofCaller = { KOBE_CALLER_CONTEXT: own.context, KOBE_CALLER_KUBECONFIG: ofCaller.join(delimiter) }
+    this.#isCurrent = usesPod || run['current-context'] === context
+  }
+
+  /**
+   * Returns the environment variables for one start of `command`. Each command line has a file of its own, because
+   * `kubectl config use-context` writes to it, and must not redirect the other commands.
+   * @throws UserError if no file can be written, and kubectl would reach another cluster without one.
+   */
+  variablesFor(command: readonly string[], node = ''): Record<string, string> {
+    const files = [...this.#write(hash('sha256', JSON.stringify([node, command]))), ...this.#files]
+    if (files.length === 0) return { ...this.#ofCaller }
+    return { ...this.#ofCaller, KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: this.context }
+  }
+
+  /** Removes the temporary files. */
+  close(): void {
+    for (const folder of this.#folders.values()) rmSync(folder, { recursive: true, force: true })
+  }
+
+  #write(name: string): string[] {
+    let cause: unknown
+    // The temporary folder may be full, or read-only as in a hardened pod.
+    for (const parent of [resolve(tmpdir()), '/dev/shm']) {
+      try {
+        return [this.#writeUnder(parent, name)]
+      } catch (error) {
+        cause ??= error
+      }
+    }
+    if (this.#isCurrent) return []
+    throw new UserError(`cannot write the file that makes kubectl use context ${this.context} in your commands`, {
+      why: errorMessage(cause),
+      fix: 'set TMPDIR to a writable directory',
+      cause,
+    })
+  }
+
+  #writeUnder(parent: string, name: string): string {
+    const folder = this.#folders.get(parent) ?? mkdtempSync(join(parent, 'kobe-context-'))
+    this.#folders.set(parent, folder)
+    const path = join(folder, name)
+    // An intact file is left alone, because a background process of an earlier start may be reading it.
+    if (contentOf(path)?.toString() !== this.#firstFile) writeFileSync(path, this.#firstFile, { mode: 0o600 })
+    return path
+  }
+}
