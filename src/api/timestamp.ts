@@ -1,5 +1,7 @@
 /** Converts between the RFC 3339 timestamps in API objects and the epoch milliseconds that Kobe uses internally. */
 
+import { isCalendarDay } from '../base/calendar-day.ts'
+
 /** Matches a date and a time with seconds, an optional fraction of a second, and an offset or `Z`. */
 const RFC3339 = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(\.\d+)?([Zz]|[+-]\d{2}:\d{2})$/
 
@@ -32,12 +34,3 @@ const twoDigits = (text: string, at: number): number =>
 
 const isTimeOfDay = (hours: number, minutes: number, seconds: number): boolean =>
   hours < 24 && minutes < 60 && seconds < 60
-
-/** Reports whether the date exists. `Date.parse` does not check that: it reads 30 February as a day in March. */
-function isCalendarDay(year: number, month: number, day: number): boolean {
-  if (month < 1 || month > 12 || day < 1) return false
-  const leap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)
-  return day <= (month === 2 && leap ? 29 : (DAYS[month - 1] ?? 0))
-}
-
-const DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]

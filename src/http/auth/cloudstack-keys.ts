@@ -2,6 +2,7 @@
 
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { API_KEY, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
+import { parseDate } from '../../base/calendar-day.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { cloudStackSignature } from '../../net/cloudstack-signature.ts'
 import type { CredentialVerifier } from './credential-verifier.ts'
@@ -47,5 +48,5 @@ export function createCloudStackVerifier(readSecret: SecretReader, clock: Clock)
 function hasExpired(params: URLSearchParams, now: number): boolean {
   const expires = parameter(params, 'expires')
   if (expires === undefined) return parameter(params, 'signatureversion') === '3'
-  return !(/^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:?\d\d)$/.test(expires) && Date.parse(expires) >= now)
+  return !(/^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:?\d\d)$/.test(expires) && parseDate(expires) >= now)
 }

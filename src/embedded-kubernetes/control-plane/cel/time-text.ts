@@ -1,4 +1,5 @@
 /** Parses and formats RFC 3339 timestamps and Go durations such as `1h30m`, to the nanosecond. */
+import { parseDate } from '../../../base/calendar-day.ts'
 import { durationNanos } from '../../../base/go-duration.ts'
 import { Duration, Timestamp } from './cel-value.ts'
 
@@ -9,7 +10,7 @@ export function parseTimestamp(text: string): Timestamp | undefined {
   const match = TIMESTAMP.exec(text)
   if (match === null) return undefined
   const [, date, time, fraction = '', zone = ''] = match
-  const millis = Date.parse(`${date}T${time}${zone.toUpperCase()}`)
+  const millis = parseDate(`${date}T${time}${zone.toUpperCase()}`)
   if (Number.isNaN(millis)) return undefined
   return new Timestamp(BigInt(millis) * 1_000_000n + BigInt(fraction.padEnd(9, '0')), offsetOf(zone))
 }

@@ -1,5 +1,6 @@
 /** Reads the `metadata` of a request body. Unknown fields are reported, and a value of the wrong type is refused. */
 
+import { parseDate } from '../../../base/calendar-day.ts'
 import { badRequest } from '../errors.ts'
 import { rounded } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
@@ -16,7 +17,7 @@ type Reader = (value: unknown) => unknown
 const readString: Reader = (value) => (typeof value === 'string' ? value : undefined)
 const readInteger: Reader = (value) => (Number.isInteger(rounded(value)) ? Number(value) : undefined)
 const readBoolean: Reader = (value) => (typeof value === 'boolean' ? value : undefined)
-const readTime: Reader = (value) => (typeof value === 'string' && !Number.isNaN(Date.parse(value)) ? value : undefined)
+const readTime: Reader = (value) => (typeof value === 'string' && !Number.isNaN(parseDate(value)) ? value : undefined)
 
 const readStringMap: Reader = (value) => {
   if (!isObject(value)) return undefined

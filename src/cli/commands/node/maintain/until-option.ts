@@ -1,5 +1,6 @@
 /** Parses the `--until` option of `kobe node maintain` and `kobe node retire`. */
 
+import { parseDate } from '../../../../base/calendar-day.ts'
 import { parseTypedDuration } from '../../../define-command.ts'
 import { usageError } from '../../../user-error.ts'
 
@@ -22,7 +23,7 @@ function nextTimeOfDay(hours: number, minutes: number, now: number): number {
 function parseMoment(text: string, now: number): number {
   const [, hours, minutes] = TIME_OF_DAY.exec(text) ?? []
   if (hours !== undefined) return nextTimeOfDay(Number(hours), Number(minutes), now)
-  if (DATE_AND_TIME.test(text)) return Date.parse(text.replace(' ', 'T'))
+  if (DATE_AND_TIME.test(text)) return parseDate(text.replace(' ', 'T'))
   return /^\d+$/.test(text) ? Number.NaN : now + (parseTypedDuration(text) ?? Number.NaN)
 }
 
