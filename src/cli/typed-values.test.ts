@@ -86,3 +86,37 @@ test.each([
   expect(stderr).toMatch(fix)
   expect(stderr).toContain(`the subject "${sub}" and the audience ["kobee"]`)
 })
+
+const SECRET = 'Zx81Kq0pLm3Vt7Rw5Yb2Nc4Hd6Jf9Gs0'
+
+test.each([
+  `list --token-file ${SECRET}`,
+  `list --tokn=${SECRET}`,
+  `node check --kubeconfig ${SECRET}`,
+  `cluster create prod --provider cloudstack --in-cluster --cloudstack-secret ${SECRET}`,
+  `cluster create prod --provider reboot --kubeconfig-secret ${SECRET}`,
+  `node maintain --dry-run --kubeconfig none --notify slack=env:https://hooks.example/${SECRET}`,
+  `node maintain --dry-run --kubeconfig none --notify slack=file:https://hooks.example/${SECRET}`,
+  `node maintain --dry-run --kubeconfig none --notify pagerduty=env:${SECRET}`,
+])('kobe %s is refused, and the secret is neither printed nor sent', async (line) => {
+  const { code, stdout, stderr } = await bench.kobe(...line.split(' '))
+  expect([code, bench.server.requests], stderr).toEqual([2, []])
+  expect(stdout + stderr).not.toContain(SECRET)
+})
+
+test('a file of --notify with two addresses is refused', async () => {
+  const file = join(bench.dir, 'hooks')
+  writeFileSync(file, 'https://a.example/1\nhttps://b.example/2\n')
+  const { stderr } = await bench.kobe('node', 'maintain', '--dry-run', '--kubeconfig=none', `--notify=slack=file:${file}`)
+  expect(stderr).toContain('it must contain one http(s) URL')
+})
+
+test.each(['maintain', 'retire', 'check', 'drill', 'status', 'freeze', 'unfreeze', 'cancel'])(
+  'kobe node %s refuses a second --context or --kubeconfig',
+  async (command) => {
+    for (const flag of ['--context', '--kubeconfig']) {
+      const { code, stderr } = await bench.kobe('node', command, flag, 'a', flag, 'b')
+      expect([code, stderr]).toEqual([2, expect.stringContaining(`${flag} is given more than once`)])
+    }
+  },
+)

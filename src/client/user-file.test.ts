@@ -52,6 +52,12 @@ describe('readUserFile', () => {
       /^--ca no cannot be read \| ENOENT/,
     )
   })
+
+  it('does not quote a token that was given in place of its file', async () => {
+    expect(await complaint(() => readUserFile('0123456789abcdef0123', { flag: '--token-file', cwd }))).toBe(
+      '--token-file (not shown, because it looks like a secret) cannot be read | ENOENT',
+    )
+  })
 })
 
 describe('a mistake is reported with its line and without the content', () => {

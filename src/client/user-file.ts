@@ -6,11 +6,14 @@
 import { X509Certificate } from 'node:crypto'
 import { resolve } from 'node:path'
 import { countLines } from '../base/count-lines.ts'
+import { codeOf } from '../base/error-code.ts'
+import { errorMessage } from '../base/error-message.ts'
 import { isRecord } from '../base/is-record.ts'
 import { MAX_FILE_BYTES, overTheLimit } from '../base/size-limits.ts'
 import { type Excess, jsonExcess } from '../base/structure-limits.ts'
 import { decodeText } from '../base/text-encoding.ts'
 import { isTooLarge, readBoundedFile } from '../net/bounded-read.ts'
+import { shownPath } from '../net/shown-path.ts'
 import { KobeError } from './errors.ts'
 
 export interface UserFile {
@@ -43,16 +46,28 @@ export function tooLarge(what: string, maxBytes: number, fix = 'check that it is
 
 const STDIN = 0
 
+const nameOf = (flag: string | undefined, path: string): string =>
+  [flag, path === '-' ? 'stdin' : path].filter(Boolean).join(' ')
+
+function unreadable(path: string, { flag, cwd }: { flag: string | undefined; cwd: string }, cause: unknown): KobeError {
+  const shown = shownPath(path, cwd)
+  // The system's error quotes the path too.
+  const details =
+    shown === path
+      ? { why: errorMessage(cause), fix: 'check the path and its permissions', cause }
+      : { why: codeOf(cause), fix: 'give the path of a file, and not its content' }
+  return new KobeError('config', `${nameOf(flag, shown)} cannot be read`, details)
+}
+
 /** Reads UTF-8 or UTF-16, with or without a byte order mark, and turns CRLF into LF. The path `-` means stdin. */
 export function readUserFile(path: string, { flag, cwd = '.', maxBytes = MAX_FILE_BYTES }: ReadOptions = {}): UserFile {
-  const name = [flag, path === '-' ? 'stdin' : path].filter(Boolean).join(' ')
+  const name = nameOf(flag, path)
   let bytes: Buffer
   try {
     bytes = readBoundedFile(path === '-' ? STDIN : resolve(cwd, path), maxBytes)
   } catch (cause) {
     if (isTooLarge(cause)) throw tooLarge(name, maxBytes)
-    const why = cause instanceof Error ? cause.message : undefined
-    throw new KobeError('config', `${name} cannot be read`, { why, fix: 'check the path and its permissions', cause })
+    throw unreadable(path, { flag, cwd }, cause)
   }
   const text = decodeText(bytes).text.replace(/\r\n?/g, '\n')
   if (path !== '-' || text.trim() !== '') return { name, text }

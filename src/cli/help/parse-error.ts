@@ -12,7 +12,9 @@ import { commandGuess, optionGuess } from './guesses.ts'
 /** Converts a parse error to a UserError. `error.command` is the command whose parser failed. */
 export function parseError(error: CommanderError & { command?: Command }): UserError {
   const { command, code } = error
-  const [message = '', hint] = error.message.replace(/^error: /, '').split('\n')
+  // The value of a mistyped option such as `--tokn=VALUE` may be a secret.
+  const withoutValue = error.message.replace(/^(error: unknown option '[^'=]*)=.*'/s, "$1'")
+  const [message = '', hint] = withoutValue.replace(/^error: /, '').split('\n')
   const path = command === undefined ? ['kobe'] : pathOf(command)
   const guess = command && guessFor(command, code, /'([^'=]*)/.exec(message)?.[1] ?? '')
   // Commander's own hint is not used for an unknown command, because it compares only spelling, and would suggest `start` for `status`.

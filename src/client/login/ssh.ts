@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { ParsedKey } from 'ssh2'
 import { errorMessage } from '../../base/error-message.ts'
 import type { Environment } from '../../config.ts'
+import { shownPath } from '../../net/shown-path.ts'
 import { dataToSign, ED25519, fingerprintOf, formatSignature } from '../../net/ssh-signature.ts'
 import { createApi } from '../api.ts'
 import type { KobeError } from '../errors.ts'
@@ -78,7 +79,7 @@ const keyOf = (parsed: ParsedKey, sign: SshKey['sign']): SshKey => {
 
 async function keyOfFile(path: string): Promise<SshKey> {
   const content = contentOf(path)
-  if (content === undefined) throw new Error(`there is no file ${path}`)
+  if (content === undefined) throw new Error(`there is no file ${shownPath(path)}`)
   const parsed = (await ssh2()).utils.parseKey(content)
   if (parsed instanceof Error || parsed.type !== ED25519 || !parsed.isPrivateKey())
     throw new Error(`${path} has a passphrase, or is not a private Ed25519 key`)

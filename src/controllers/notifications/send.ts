@@ -102,6 +102,7 @@ export async function readEndpoint(client: KubeClient, cluster: ClusterRef, rece
 export const parseRoutingKey = (text: string): string | undefined => /^\w{32}$/.exec(text)?.[0]
 
 export function parseWebUrl(text: string): URL | undefined {
-  const url = URL.parse(text)
-  return url !== null && /^https?:$/.test(url.protocol) && url.username === '' ? url : undefined
+  // The URL parser drops line breaks and encodes spaces, so it would join two addresses into one.
+  const url = /\s/.test(text) ? null : URL.parse(text)
+  return url !== null && /^https?:$/.test(url.protocol) && url.username + url.password === '' ? url : undefined
 }

@@ -1,8 +1,10 @@
 /** Reads the fields of a parsed kubeconfig, and the files that they name. */
 
 import { isAbsolute, join } from 'node:path'
+import { codeOf } from '../../base/error-code.ts'
 import { decodeText } from '../../base/text-encoding.ts'
 import { isTooLarge, readBoundedFile } from '../../net/bounded-read.ts'
+import { shownPath } from '../../net/shown-path.ts'
 import { KubeconfigError } from './connection.ts'
 
 export type Fields = Record<string, unknown>
@@ -46,7 +48,7 @@ export function readerOf(directory: string | undefined): Reader {
       } catch (cause) {
         if (isTooLarge(cause))
           throw new KubeconfigError(`kubeconfig: ${name}: ${cause.message}: check that it is the right file`)
-        throw new KubeconfigError(`kubeconfig: ${name}: cannot read ${path(file)}`, { cause })
+        throw new KubeconfigError(`kubeconfig: ${name}: cannot read ${shownPath(path(file))}: ${codeOf(cause)}`)
       }
     },
   }

@@ -7,6 +7,7 @@ import { yamlExcess } from '../../base/structure-limits.ts'
 import { decodeText, MISPLACED_NO_BREAK_SPACE } from '../../base/text-encoding.ts'
 import { isTooLarge, readBoundedFile } from '../../net/bounded-read.ts'
 import { PROXY_SCHEMES } from '../../net/proxy-agent.ts'
+import { shownPath } from '../../net/shown-path.ts'
 import type { Clock } from '../clock.ts'
 import { type Connection, KubeconfigError } from './connection.ts'
 import type { PluginConsole } from './exec-plugin.ts'
@@ -22,9 +23,9 @@ export function readKubeconfigFile(path: string): KubeconfigSource {
     return { text: decodeText(readBoundedFile(path)).text, directory: dirname(path) }
   } catch (cause) {
     if (isTooLarge(cause)) throw new KubeconfigError(`the kubeconfig ${cause.message}: check that it is the right file`)
-    throw new KubeconfigError(`cannot read the kubeconfig ${path}: check that the file exists and may be read`, {
-      cause,
-    })
+    // The system's error is left out, because it quotes the path, which may be the content of a kubeconfig.
+    const shown = shownPath(path)
+    throw new KubeconfigError(`cannot read the kubeconfig ${shown}: check that the file exists and may be read`)
   }
 }
 

@@ -3,6 +3,7 @@
 import { createReadStream } from 'node:fs'
 import { decodeText } from '../../base/text-encoding.ts'
 import { readBounded } from '../../net/bounded-read.ts'
+import { shownPath } from '../../net/shown-path.ts'
 import type { Clock } from '../clock.ts'
 import { KubeconfigError } from './connection.ts'
 
@@ -43,7 +44,11 @@ export const readText = async (path: string): Promise<string> =>
   decodeText(await readBounded(createReadStream(path), path)).text
 
 export async function readToken(path: string): Promise<string> {
-  const token = (await readText(path)).trim()
+  const text = await readText(path).catch((error: unknown) => {
+    const shown = shownPath(path)
+    throw shown === path ? error : new KubeconfigError(`cannot read the token file ${shown}`)
+  })
+  const token = text.trim()
   if (token === '') throw new KubeconfigError(`the token file ${path} is empty`)
   return token
 }

@@ -15,7 +15,7 @@ import { printClusters } from '../../nodes/cluster-table.ts'
 import { usageError } from '../../user-error.ts'
 import { printAccess, readKubeconfig, setUpAccess } from './cluster-access.ts'
 import { type ClusterDescription, readDescription } from './cluster-file.ts'
-import { PROVIDER_OPTIONS, providerOf } from './provider-options.ts'
+import { PROVIDER_OPTIONS, providerOf, secretName } from './provider-options.ts'
 
 const TYPES = ['control', 'worker', 'etcd'] as const
 type GroupType = (typeof TYPES)[number]
@@ -167,7 +167,7 @@ function describedConnection(described: Nullable<Connection>): Connection {
 /** Returns the connection that the options name, or undefined if they name none. It takes precedence over the connection in `--file`. */
 async function givenConnection(input: CommandInput, cwd: string): Promise<Connection | undefined> {
   const path = stringOption(input, 'kubeconfig')
-  const secret = stringOption(input, 'kubeconfigSecret')
+  const secret = secretName(input, 'kubeconfigSecret')
   const isInside = input.options.inCluster === true
   const isAdmin = input.options.adminKubeconfig !== undefined
   const given = [isAdmin, path !== undefined, secret !== undefined, isInside].filter(Boolean)

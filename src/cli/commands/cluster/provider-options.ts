@@ -1,7 +1,7 @@
 /** The options of `kobe cluster create` that fill `spec.provider`. They take precedence over --file. */
 
 import { isRecord } from '../../../base/is-record.ts'
-import { type CommandInput, listOption, type StringOptionName, stringOption } from '../../define-command.ts'
+import { type CommandInput, flagOf, listOption, type StringOptionName, stringOption } from '../../define-command.ts'
 import { PROVIDERS } from '../../generated/providers.ts'
 import { usageError } from '../../user-error.ts'
 import type { ClusterDescription } from './cluster-file.ts'
@@ -81,8 +81,15 @@ export function providerOf(input: CommandInput, described: Provider | undefined)
   return provider
 }
 
-function secretRef(input: CommandInput, option: StringOptionName): { name: string } | undefined {
+/** Refuses what cannot be the name of a Secret. It may be the credential itself, which would be stored and printed as a name. */
+export function secretName(input: CommandInput, option: StringOptionName): string | undefined {
   const name = stringOption(input, option)
+  if (name === undefined || /^[a-z0-9.-]{1,253}$/.test(name)) return name
+  throw usageError(`${flagOf(option)} is not the name of a Secret`, 'store the value in a Secret, and give its name')
+}
+
+function secretRef(input: CommandInput, option: StringOptionName): { name: string } | undefined {
+  const name = secretName(input, option)
   return name === undefined ? undefined : { name }
 }
 

@@ -17,6 +17,7 @@ import { RUN_OBJECT } from '../../../../core/maintain/record.ts'
 import { hasEnded, reasonOf } from '../../../../core/nodes/state/operation.ts'
 import { systemClock as clock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
+import { looksLikeSecret, NOT_SHOWN } from '../../../../net/shown-path.ts'
 import { type FailedReceiver, RunNotifier, type RunReceiver } from '../../../../operator/maintain/run-notifier.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
@@ -35,6 +36,11 @@ function readSecret<T>(source: string, cwd: string, expected: string, parse: (te
   const text = source.startsWith('env:') ? processEnv()[name] : readUserFile(name, { flag: '--notify', cwd }).text
   const value = parse(text?.trim() ?? '')
   if (value !== undefined) return value
+  if (text === undefined && (looksLikeSecret(name) || !/^\w+$/.test(name)))
+    throw usageError(
+      `--notify names a variable that is not set ${NOT_SHOWN}`,
+      "write the variable's name after env:, without a $",
+    )
   throw usageError(
     `--notify cannot use ${source}, which ${text ? 'has another format' : 'is empty'}`,
     `it must contain ${expected}`,
@@ -53,7 +59,7 @@ function readReceiver(option: string, name: string, cwd: string): RunReceiver {
   const endpoint = {
     url: isPagerDuty
       ? new URL(PAGERDUTY_URL)
-      : readSecret(source, cwd, 'an http(s) URL without user and password', parseWebUrl),
+      : readSecret(source, cwd, 'one http(s) URL without user and password', parseWebUrl),
     routingKey: isPagerDuty ? readSecret(source, cwd, 'a 32-character integration key', parseRoutingKey) : undefined,
     signingKeys:
       signing === undefined ? undefined : readSecret(signing, cwd, WEBHOOK_SECRET_FORMAT, parseWebhookSecret),
