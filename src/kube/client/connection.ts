@@ -3,6 +3,8 @@
  * `in-cluster.ts` create such a `Connection`.
  */
 
+import { isKubeError } from '../errors.ts'
+
 /** The idle time after which TCP probes a connection. client-go uses the same. */
 export const KEEP_ALIVE_PROBE_MS = 30_000
 
@@ -46,3 +48,7 @@ export class KubeconfigError extends Error {
   override readonly name = 'KubeconfigError'
   readonly code = 'InvalidKubeconfig'
 }
+
+/** Returns true if a request has failed because there were no credentials, or because the server has rejected them. */
+export const isLoginError = (error: unknown): boolean =>
+  isKubeError(error) && (error.code === 'Unauthorized' || error.cause instanceof KubeconfigError)

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
+import { backoffMs } from '../../base/backoff.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -101,24 +102,56 @@ function issuedBy(plugin: ExecPlugin, output: string): Issued {
   }
 }
 
-/** Returns the credentials of the plugin, which runs again when they expire or the server rejects them. */
+/** How often in a row the plugin may be run in vain before Kobe pauses between its runs. */
+const MAX_QUICK_RUNS = 3
+const BACKOFF = { baseMs: 1_000, maxMs: 30_000 }
+/** Credentials that are rejected sooner than this after the plugin has issued them count as a run in vain. */
+const MIN_LIFE_MS = 3_000
+
+/**
+ * Returns the credentials of the plugin, which runs again when they expire or the server rejects them. After a login has
+ * expired, every request would start the plugin, which may open a browser or lock an account. So its runs back off, and
+ * requests get its last answer meanwhile.
+ */
 export function execCredentials(plugin: ExecPlugin, clock: Clock): CredentialSource {
-  let issued: Issued | undefined
-  /** The plugin run that is in progress. Concurrent requests share it, so that the plugin starts only once. */
-  let pending: Promise<Issued> | undefined
+  let issued: (Issued & { readonly at: number }) | undefined
+  /** The plugin's last run. Concurrent requests share it, so that the plugin starts only once. */
+  let last: Promise<Credentials> | undefined
+  let isRunning = false
+  let failures = 0
+  let retryAt = Number.NEGATIVE_INFINITY
+  const discard = (): void => {
+    if (issued !== undefined && clock.monotonic() - issued.at >= MIN_LIFE_MS) failures = 0
+    issued = undefined
+  }
+  const countFailure = (): void => {
+    failures += 1
+    retryAt = clock.monotonic() + backoffMs(failures - MAX_QUICK_RUNS, BACKOFF)
+  }
+  async function renew(): Promise<Credentials> {
+    discard()
+    isRunning = true
+    try {
+      issued = { ...(await run(plugin)), at: clock.monotonic() }
+      return issued.credentials
+    } catch (error) {
+      countFailure()
+      throw error
+    } finally {
+      isRunning = false
+    }
+  }
   return {
     async credentials() {
-      if (issued === undefined || clock.now() >= issued.expiresAt) {
-        pending ??= run(plugin).finally(() => {
-          pending = undefined
-        })
-        issued = await pending
-      }
-      return issued.credentials
+      if (issued !== undefined && clock.now() < issued.expiresAt) return issued.credentials
+      if (last === undefined || (!isRunning && clock.monotonic() >= retryAt)) last = renew()
+      return await last
     },
     rejected({ headers, cert }) {
       const own = issued?.credentials
-      if (headers['authorization'] === own?.headers['authorization'] && cert === own?.cert) issued = undefined
+      if (own === undefined || headers['authorization'] !== own.headers['authorization'] || cert !== own.cert) return
+      discard()
+      countFailure()
     },
   }
 }

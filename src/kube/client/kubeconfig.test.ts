@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { type ScriptedServer, sendJson, startScriptedServer } from '../../../tes
 import { createTestCertificates, type TestCertificates } from '../../../test/support/fixtures/certificates.ts'
 import { kubeconfigText } from '../../../test/support/fixtures/kubeconfig.ts'
 import { systemClock } from '../clock.ts'
-import { KubeconfigError } from './connection.ts'
+import { isLoginError, KubeconfigError } from './connection.ts'
 import { inClusterConnection } from './in-cluster.ts'
 import { createKubeClient, type KubeClientOptions } from './kube-client.ts'
 import { kubeconfigConnection } from './kubeconfig.ts'
@@ -161,6 +161,34 @@ users: [{name: u, user: {token: t}}]
     const error = (await made.raw('GET', '/version').catch((thrown: unknown) => thrown)) as Error
     expect(error).toMatchObject({ code: 'Unreachable', message: expect.stringContaining('credential plugin') })
     expect(JSON.stringify(error) + String(error.cause) + error.stack).not.toContain('top-secret')
+    expect(isLoginError(error)).toBe(true)
+  })
+
+  it.each([
+    ['fails', 'exit 1'],
+    ['issues tokens that are rejected', `echo '{"status":{"token":"'$$'"}}'`],
+  ])('with an exec plugin that %s runs it ever more rarely, and notices a new login', async (_, script) => {
+    const [runs, plugin] = [join(directory, file('runs', '')), join(directory, file('plugin.sh', script))]
+    const exec = { command: 'sh', args: ['-c', 'echo >>"$0"; . "$1"', runs, plugin] }
+    const clock = new FakeClock()
+    const connection = kubeconfigConnection({ text: kubeconfigText('https://127.0.0.1:1', { exec }, trust()) }, clock)
+    for (let step = 0; step < 120; step += 1) {
+      await Promise.allSettled([connection.credentials().then((sent) => connection.rejected?.(sent))])
+      await clock.advance(500)
+    }
+    // In one minute, four runs come at once, and the others after pauses of 1, 2, 4, 8 and 16 seconds.
+    expect(readFileSync(runs, 'utf8')).toHaveLength(9)
+    file('plugin.sh', `echo '{"status":{"token":"new"}}'`)
+    await clock.advance(30_000)
+    expect((await connection.credentials()).headers).toEqual({ authorization: 'Bearer new' })
+  })
+
+  it.each(['client-key', 'tokenFile'])('with a secret in place of the path in %s does not quote it', async (field) => {
+    const secret = 'Zx81Kq0pLm3Vt7Rw5Yb2'
+    const text = kubeconfigText('https://127.0.0.1:1', { [field]: secret }, trust())
+    const credentials = async () => await kubeconfigConnection({ text, directory }, systemClock).credentials()
+    await expect(credentials()).rejects.toThrow('not shown')
+    await expect(credentials()).rejects.not.toThrow(secret)
   })
 })
 
