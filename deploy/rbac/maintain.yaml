@@ -12,7 +12,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: kobe-maintain}
 rules:
-  - {apiGroups: [""], resources: [nodes], verbs: [list, watch, patch]}
+  # A run does not get nodes, but `kubectl uncordon` and `kubectl label`, which it may advise, do.
+  - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch, patch]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
   - {apiGroups: [""], resources: [events], verbs: [list, watch, create, patch]}

@@ -1,13 +1,27 @@
-/** The checks of `kobe node maintain` as real commands, from the built package. `integration/nodes/signals` has their rules. */
+/**
+ * The checks of `kobe node maintain` as real commands, and kubectl in and beside a run, from the built package.
+ * `integration/nodes/signals` has the rules of the checks.
+ */
 
+import { existsSync, globSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
+import { stringify } from 'yaml'
 import { CONFIG_MAPS, EVENTS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
-import { expectEnd, expectFinished, installCli, startMaintainWorld } from '../../support/harness/maintain-world.ts'
+import {
+  expectEnd,
+  expectFinished,
+  grantRunRoles,
+  installCli,
+  type MaintainWorld,
+  startMaintainWorld,
+} from '../../support/harness/maintain-world.ts'
 import { needs } from '../../support/needs.ts'
+import { ROOT } from '../../support/run.ts'
 
 let cli: string
 beforeAll(async () => {
@@ -118,6 +132,111 @@ describe.concurrent('the checks of kobe node maintain', { timeout: 300_000 }, ()
     await expectEnd(world.maintain('--node-timeout 8s'), 9, 'refuses to uncordon its Node', 'only admins may uncordon')
     await expectEnd(world.shell('kubectl delete -f policy.yaml'), 0)
     await expectFinished(world, world.maintain('--resume --node-timeout 1m'))
+  })
+})
+
+/** It notes how many nodes kubectl sees in three ways, and then switches the context, which no other command may feel. */
+const COUNT_NODES = `#!/bin/sh
+count() { (cd / && kubectl "$@" get nodes -o name | grep -c .); }
+echo "$1 $2 $(count) $(count --context "$KOBE_KUBE_CONTEXT") $(count --context "$KOBE_CALLER_CONTEXT")" >>counts
+echo "$KUBECONFIG" | cut -d: -f1 >>files
+kubectl config use-context dev
+`
+
+function kubeconfigOf(worlds: Record<string, MaintainWorld>, current: string): string {
+  const all = Object.entries(worlds)
+  return stringify({
+    'current-context': current,
+    contexts: all.map(([name]) => ({ name, context: { cluster: name, user: name } })),
+    clusters: all.map(([name, { config }]) => ({ ...config.clusters[0], name })),
+    users: all.map(([name, { config }]) => ({ ...config.users[0], name })),
+  })
+}
+
+/** Returns the kubectl commands in the messages of a run, each by its first words. Hooks exist only in the operator. */
+function advisedCommands(): Set<string> {
+  const sources = ['cli/commands/node/{maintain,run}/*', 'cli/host/user-cluster', 'api/causes', 'core/{maintain,nodes}/**/*']
+  const patterns = sources.map((source) => `src/${source}.ts`)
+  const code = globSync(patterns, { cwd: ROOT })
+    .filter((path) => !/(\.test|with-hooks)\.ts$/.test(path))
+    .flatMap((path) => readFileSync(join(ROOT, path), 'utf8').split('\n'))
+    .filter((line) => !/^\s*(\/\/|\/?\*)/.test(line))
+  return new Set(code.join('\n').match(/(?<=` *kubectl )[a-z]+( [a-z]+)?/g))
+}
+
+async function newToken({ sim }: MaintainWorld): Promise<string> {
+  await sim.kubectl('create', 'serviceaccount', 'maintainer')
+  return (await sim.kubectl('create', 'token', 'maintainer')).trim()
+}
+
+/** Returns the variables of somebody who has only the shipped roles. */
+async function asMaintainer(world: MaintainWorld, user: object): Promise<Record<string, string>> {
+  await grantRunRoles(world.sim, 'maintainer')
+  world.write('maintainer.yaml', stringify({ ...world.config, users: [{ name: world.config.users[0].name, user }] }))
+  return { KUBECONFIG: 'maintainer.yaml' }
+}
+
+describe.runIf(needs('kubectl')).concurrent('kubectl and a run', { timeout: 300_000 }, () => {
+  test.each([
+    ['maintain', "--settle-time 0s --only-if './count only-if {context}'", ['check', 'command', 'only-if']],
+    ['retire', '', ['check', 'command']],
+  ])('in the commands of %s, it reaches the cluster of the run', async (verb, flags, callers) => {
+    await using prod = await startMaintainWorld(cli)
+    await using dev = await startMaintainWorld(cli, { workers: 1 })
+    const kubeconfig = kubeconfigOf({ dev, prod }, 'dev')
+    prod.write('both.yaml', kubeconfig)
+    prod.write('count', COUNT_NODES)
+    const options = `--yes --context prod --node worker-1 --soak 1s --healthy-if './count check {context}' ${flags}`
+    const run = prod.shell(`kobe node ${verb} ${options} -- ./count command {context}`, { KUBECONFIG: 'both.yaml' })
+    await expectEnd(run, 0, 'kubectl uses prod, and not your current context dev')
+    const linesOf = (name: string) => [...new Set(prod.read(name).trim().split('\n'))].sort()
+    expect(linesOf('counts')).toEqual(callers.map((caller) => `${caller} prod 3 3 1`))
+    expect(linesOf('files').map((file) => existsSync(dirname(file)))).toEqual(callers.map(() => false))
+    expect(prod.read('both.yaml')).toBe(kubeconfig)
+  })
+
+  test('every command that a run advises works under the shipped roles', async () => {
+    await using world = await startMaintainWorld(cli)
+    const variables = await asMaintainer(world, { token: await newToken(world) })
+    const [pod] = await world.sim.pods('app=web')
+    await world.sim.kubectl('cordon', 'worker-1')
+    await world.sim.kubectl('label', 'node', 'worker-1', 'excluded=true')
+    const operands = {
+      uncordon: 'worker-1',
+      'label node': 'worker-1 excluded-',
+      'describe pod': pod!.metadata.name,
+      'get nodes': '',
+      'get volumeattachments': '',
+    }
+    expect(advisedCommands()).toEqual(new Set(Object.keys(operands)))
+    for (const [command, rest] of Object.entries(operands))
+      expect(await expectEnd(world.shell(`kubectl ${command} ${rest}`, variables), 0)).not.toMatch(/forbidden/i)
+    expect(await world.cordoned()).toEqual([])
+  })
+
+  test('a run itself needs no right to get nodes, which earlier roles lack', async () => {
+    await using world = await startMaintainWorld(cli)
+    const variables = await asMaintainer(world, { token: await newToken(world) })
+    const patch = JSON.stringify([{ op: 'replace', path: '/rules/0/verbs', value: ['list', 'watch', 'patch'] }])
+    await world.sim.kubectl('patch', 'clusterrole', 'kobe-maintain', '--type=json', '-p', patch)
+    await expectEnd(world.shell('kubectl get node worker-1', variables), 1, 'Forbidden')
+    await expectFinished(world, world.maintain('', variables))
+  })
+
+  test('a run whose login has expired says so, and goes on after the next login', async () => {
+    await using world = await startMaintainWorld(cli)
+    const logIn = async () => world.write('credential', JSON.stringify({ status: { token: await newToken(world) } }))
+    await logIn()
+    const variables = await asMaintainer(world, { exec: { command: 'cat', args: ['credential'] } })
+    world.script('worker-1', 'hold')
+    const run = world.maintain('', variables)
+    await run.runsFor('worker-1')
+    await world.sim.kubectl('delete', 'serviceaccount', 'maintainer')
+    await run.says('log in again')
+    await logIn()
+    await run.says('connected again')
+    world.release('worker-1')
+    await expectFinished(world, run)
   })
 })
 
