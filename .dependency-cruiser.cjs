@@ -180,6 +180,7 @@ module.exports = {
       [
         '^src/(api|kube|pki|backends/embedded/records)/',
         '^src/backends/embedded/git-version',
+        '^src/net/write-file',
         `${EMBEDDED}(control-plane|workload-controllers|cluster-dns)/`,
       ],
     ),

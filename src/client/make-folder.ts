@@ -3,6 +3,7 @@
 import { mkdirSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { codeOf } from '../base/error-code.ts'
+import { flushSync } from '../net/write-file.ts'
 
 /**
  * Creates a directory and its parents with mode 0700, like `mkdir -p`. It creates one level at a time, because Node's
@@ -35,4 +36,6 @@ function makeOne(folder: string): void {
     // It is not an error if another process has created the directory in the meantime.
     if (codeOf(error) !== 'EEXIST' || statOf(folder)?.isDirectory() !== true) throw error
   }
+  // A power cut could otherwise take the new directory, and with it the files in it that were synced.
+  flushSync(dirname(folder))
 }

@@ -3,12 +3,12 @@
  * content if the disk is full.
  */
 
-import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { codeOf } from '../base/error-code.ts'
 import { isTooLarge, readBoundedFile } from '../net/bounded-read.ts'
+import { flushSync, type WriteOptions, writeWholeSync } from '../net/write-file.ts'
 import { KobeError } from './errors.ts'
 import { makeFolder } from './make-folder.ts'
 
@@ -54,7 +54,7 @@ export function saveFile(path: string, content: Buffer | string): void {
     const target = linkTarget(path)
     const after = Buffer.from(content)
     const stats = fs.statSync(target, { throwIfNoEntry: false })
-    if (stats === undefined) replaceFile(target, after)
+    if (stats === undefined) createFile(target, after)
     else if (stats.isFile()) changeFile(target, stats, after)
     else fs.writeFileSync(target, after)
   })
@@ -65,26 +65,13 @@ export function saveFile(path: string, content: Buffer | string): void {
  * for Kobe's own files.
  * @throws KobeError with the code `file` if the write fails.
  */
-export function writePrivate(path: string, content: Buffer | string): void {
-  writing(path, () => replaceFile(path, Buffer.from(content)))
+export function writePrivate(path: string, content: Buffer | string, options?: WriteOptions): void {
+  writing(path, () => createFile(path, content, options))
 }
 
-function replaceFile(path: string, content: Buffer, like?: fs.Stats): void {
+function createFile(path: string, content: Buffer | string, options?: WriteOptions): void {
   makeFolder(dirname(path))
-  const temporary = `${path}.${randomUUID().slice(0, 8)}.tmp`
-  const file = fs.openSync(temporary, 'wx', 0o600)
-  try {
-    fs.writeFileSync(file, content)
-    fs.fchmodSync(file, like?.mode ?? 0o600)
-    if (like !== undefined) {
-      fs.fchownSync(file, like.uid, like.gid)
-      fs.fsyncSync(file)
-    }
-    fs.renameSync(temporary, path)
-  } finally {
-    fs.closeSync(file)
-    fs.rmSync(temporary, { force: true })
-  }
+  writeWholeSync(path, content, options)
 }
 
 /**
@@ -99,7 +86,7 @@ function changeFile(path: string, stats: fs.Stats, after: Buffer): void {
   // If an access control list grants anything, the group bits of the mode are not zero.
   if (!appends && stats.nlink === 1 && (stats.mode & 0o070) === 0) {
     try {
-      replaceFile(path, after, stats)
+      writeWholeSync(path, after, { like: stats })
       return
     } catch {
       // Fall back to writing in place. The replacement fails if the directory is read-only, the disk is full, or the
@@ -113,9 +100,11 @@ function changeFile(path: string, stats: fs.Stats, after: Buffer): void {
     fs.truncateSync(path, stats.size)
     throw error
   }
-  if (appends) return
-  fs.writeFileSync(path, after, { flag: 'r+' })
-  fs.truncateSync(path, after.length)
+  if (!appends) {
+    fs.writeFileSync(path, after, { flag: 'r+' })
+    fs.truncateSync(path, after.length)
+  }
+  flushSync(path)
 }
 
 /** Returns a warning if other users can read the file, which is expected to contain a token. */

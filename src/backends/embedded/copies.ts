@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
-import { copyFile, readdir, rename, rm } from 'node:fs/promises'
+import { copyFile, readdir, rm } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { join } from 'node:path'
@@ -15,6 +15,7 @@ import { codeOf } from '../../base/error-code.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { parseJson } from '../../base/parse-json.ts'
+import { moveIntoPlace } from '../../net/write-file.ts'
 import type { Backend, CopyState, MemberTarget, SnapshotRef } from '../backend.ts'
 import type { Launcher } from './launcher.ts'
 import type { Load } from './lifecycle/member-load.ts'
@@ -45,7 +46,7 @@ export function createCopies(launcher: Launcher, membersDir: string): Required<P
         orFailure(async () => {
           const path = snapshotPath(membersDir, snapshot)
           await download(launcher, golden, { path: `${path}.tmp`, secrets })
-          await rename(`${path}.tmp`, path)
+          await moveIntoPlace(`${path}.tmp`, path)
           return { state: 'Done', message: `saved in ${path}` }
         }),
       restore: (member, snapshot) =>
@@ -78,7 +79,7 @@ async function download(
   // A later error of the request is passed to the response stream, so that the code that reads the response reports it.
   sent.on('error', (error) => response.destroy(error))
   if (response.statusCode !== 200) throw new Error(`${name} cannot be copied: ${await refusalOf(response)}`)
-  await pipeline(response, createWriteStream(path, { mode: 0o600, flush: true }))
+  await pipeline(response, createWriteStream(path, { mode: 0o600 }))
 }
 
 async function refusalOf(response: IncomingMessage): Promise<string> {

@@ -81,7 +81,8 @@ export function writeBundle(folder: string, files: readonly BundleFile[], force:
   const standing = force ? undefined : targets.find(({ path }) => lstatOf(path) !== undefined)
   if (standing !== undefined) throw alreadyThere(standing.path)
   for (const inside of new Set(targets.map(({ path }) => dirname(path)))) makeOwnFolder(inside)
-  for (const { path, content } of targets) force ? writePrivate(path, content) : writeNew(path, content)
+  for (const { path, content } of targets)
+    force ? writePrivate(path, content, { isTransient: true }) : writeNew(path, content)
   return targets.map(({ path }) => path)
 }
 

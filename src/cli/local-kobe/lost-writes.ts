@@ -4,7 +4,7 @@
  */
 
 import { existsSync, globSync, statSync, unwatchFile, watchFile } from 'node:fs'
-import { mkdir, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
@@ -15,6 +15,7 @@ import type { Attention } from '../../core/attention/entry.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
+import { moveIntoPlace, writeWhole } from '../../net/write-file.ts'
 import { memberNames, type StateDir } from '../../operator/start/state-dir.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import type { OnStop } from './with-stops.ts'
@@ -75,8 +76,8 @@ export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, n
   for (const name of names) await backUpMember(join(dir.members, name), join(unfinished, name))
   for (const { metadata } of instances.filter((one) => !kept.has(one.metadata.name)))
     await deleteExact(client, CLUSTER_INSTANCES, metadata, metadata.uid)
-  await rename(unfinished, copies)
-  await writeFile(pathForLoss(dir, HANDLED_PREFIX), '')
+  await moveIntoPlace(unfinished, copies, await readdir(unfinished, { recursive: true }))
+  await writeWhole(pathForLoss(dir, HANDLED_PREFIX), '')
   if (names.length === 0) return []
   return [
     `Leases may be among the lost writes, so Kobe replaces every cluster that has no lease now: ${names.join(', ')}.`,

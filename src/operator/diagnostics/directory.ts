@@ -1,8 +1,8 @@
 /** Stores diagnostics in a private directory. Each bundle has one file with its content and one with its metadata. */
-import { randomUUID } from 'node:crypto'
-import { open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { makeFolder } from '../../client/make-folder.ts'
+import { writeWhole } from '../../net/write-file.ts'
 import type { BundleEntry, BundleMeta, BundleStorage } from './archive.ts'
 
 const ABANDONED_MS = 3_600_000
@@ -14,8 +14,8 @@ export function directoryStorage(dir: string, maxBytes = 2 ** 30): BundleStorage
     async put(id, meta, json) {
       makeFolder(dir)
       // Write the metadata last: it marks the bundle as complete.
-      await writeAtomically(join(dir, `${id}.json`), json)
-      await writeAtomically(join(dir, `${id}${META}`), JSON.stringify(meta))
+      await writeWhole(join(dir, `${id}.json`), json)
+      await writeWhole(join(dir, `${id}${META}`), JSON.stringify(meta))
     },
     async get(id) {
       const meta = await readMeta(join(dir, `${id}${META}`))
@@ -24,17 +24,6 @@ export function directoryStorage(dir: string, maxBytes = 2 ** 30): BundleStorage
     },
     list: () => listBundles(dir),
     sweep: () => removeIncomplete(dir),
-  }
-}
-
-async function writeAtomically(path: string, text: string): Promise<void> {
-  const partial = `${path}.${randomUUID()}.partial`
-  try {
-    await writeFile(partial, text, { mode: 0o600 })
-    await rename(partial, path)
-  } catch (error) {
-    await rm(partial, { force: true })
-    throw error
   }
 }
 

@@ -1,6 +1,6 @@
 /** Defines the layout of the state directory, and creates and removes it. */
 
-import { existsSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { codeOf } from '../../base/error-code.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -8,6 +8,7 @@ import { LOCK_FILE } from '../../client/config-files.ts'
 import { makeFolder } from '../../client/make-folder.ts'
 import { CLIENT_FILE } from '../../client/target.ts'
 import { ConfigError } from '../../config.ts'
+import { writeWholeSync } from '../../net/write-file.ts'
 import { ENTRY_NAMES } from '../tls/authority/authority.ts'
 import { hasContent, IGNORE_ALL, isKobeState, MARKER } from './state-owner.ts'
 
@@ -125,11 +126,11 @@ export const markStateDir = (dir: StateDir): void => createIfPossible(join(dir.p
 
 function createIfPossible(path: string, text: string): void {
   try {
-    writeFileSync(path, text, { flag: 'wx' })
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) writeWholeSync(path, text)
   } catch (error) {
     // Ignore a full or read-only disk. `kobe up` reports a full disk itself, and an operator that was given a
     // certificate may never write here.
-    if (!['EEXIST', 'ENOSPC', 'EROFS', 'EACCES'].includes(codeOf(error))) throw error
+    if (!['ENOSPC', 'EROFS', 'EACCES'].includes(codeOf(error))) throw error
   }
 }
 

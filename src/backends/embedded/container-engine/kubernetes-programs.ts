@@ -1,10 +1,11 @@
 /** Downloads the Kubernetes binaries for the node image, from the official releases or from a mirror with the same layout. */
 import { existsSync } from 'node:fs'
-import { chmod, mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { processEnv } from '../../../config.ts'
+import { moveIntoPlace } from '../../../net/write-file.ts'
 import type { Work } from './engine.ts'
 import { fetchChecked, readRemote } from './fetch-file.ts'
 
@@ -44,7 +45,7 @@ async function provideProgram(program: string, build: Build, work: Work): Promis
   try {
     await fetchChecked({ ...file, sha256, title: `${program} ${build.version}` }, partial, work)
     await chmod(partial, 0o755)
-    await rename(partial, cached)
+    await moveIntoPlace(partial, cached)
   } finally {
     await rm(dirname(partial), { recursive: true, force: true })
   }

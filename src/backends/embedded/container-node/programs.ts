@@ -3,10 +3,11 @@
  * each program as soon as its arguments file is written.
  */
 
-import { createReadStream, globSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { createReadStream, globSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { text as streamText } from 'node:stream/consumers'
 import { LOG_CUT, MACHINE_LABEL, type ProgramLog } from '../../../api/node-api.ts'
+import { writeWholeSync } from '../../../net/write-file.ts'
 import { CLUSTER_DOMAIN, type Cluster, type Machine, type NodeControlPlane } from './cluster.ts'
 import { DELAY_PORT } from './workers/endpoint-delay.ts'
 
@@ -32,8 +33,7 @@ const ALL_CALLERS_ARE_INTERNAL: Flags = { 'detect-local-mode': 'BridgeInterface'
  */
 export function writeSetting({ settings }: Machine, name: string, text: string): string {
   mkdirSync(settings, { recursive: true, mode: 0o700 })
-  writeFileSync(join(settings, 'new'), text, { mode: 0o600 })
-  renameSync(join(settings, 'new'), join(settings, name))
+  writeWholeSync(join(settings, name), text, { isTransient: true })
   return `/run/kobe/${name}`
 }
 

@@ -15,6 +15,7 @@ import {
   memberMessageKind,
   NO_SPACE,
 } from '../../../api/member-messages.ts'
+import { writeWhole } from '../../../net/write-file.ts'
 import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { causeIn, EngineError } from '../container-engine/engine.ts'
 import type { MemberObservation } from '../lifecycle/member-plan.ts'
@@ -22,8 +23,7 @@ import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member
 import type { DetachedProcesses } from '../processes/detached-process.ts'
 import { identify, type ProcessIdentity, signalProcess } from '../processes/process-identity.ts'
 import { livingProcess } from '../processes/process-runner.ts'
-import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
-import type { MemberFolder } from '../records/member-folder.ts'
+import { type MemberFolder, readTextIfThere } from '../records/member-folder.ts'
 import { memberFile, type ReadyRecord } from '../records/member-record.ts'
 import { startPollMs, WAITING_FOR } from '../records/node-link.ts'
 import {
@@ -172,7 +172,7 @@ async function recordReady(
   // The error is not reported here. If the container or the engine has just stopped, the link exits too, and its log gives the cause.
   if (problem instanceof EngineError) return undefined
   const ready = { launch: record.launch.id, process: link, port: Number(address.split(':').at(-1)) }
-  await writeFileAtomically(join(folder.path, memberFile.ready), JSON.stringify(ready))
+  await writeWhole(join(folder.path, memberFile.ready), JSON.stringify(ready))
   return ready
 }
 

@@ -3,11 +3,12 @@
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
+import { writeWhole } from '../../../net/write-file.ts'
 import { callEngine, type Engine, EngineError } from '../container-engine/engine.ts'
 import { CONTROL_PROGRAMS } from '../container-engine/kubernetes-programs.ts'
 import { proxyFlags } from '../container-engine/proxies.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
-import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
+import { readTextIfThere } from '../records/member-folder.ts'
 import { CorruptRecordError, type MemberRecord, memberFile, type NodeSettings } from '../records/member-record.ts'
 
 const REMOVAL_TIMEOUT_MS = 20_000
@@ -117,7 +118,7 @@ export async function recordVolume(folder: string, record: LaunchedRecord): Prom
     '--format={{range .Mounts}}{{.Name}}{{end}}',
     containerName(record),
   ])
-  await writeFileAtomically(join(folder, memberFile.volume), name)
+  await writeWhole(join(folder, memberFile.volume), name)
 }
 
 /**

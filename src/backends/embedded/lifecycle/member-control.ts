@@ -181,6 +181,7 @@ async function createMember(
     crashes: 0,
     nextStartAt: 0,
   })
+  if (spec.storage === 'sqlite') await folder.persist()
   // The record is not written yet. The first launch follows at once and writes it.
   return record
 }

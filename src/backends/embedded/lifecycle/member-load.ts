@@ -40,6 +40,7 @@ export async function loadMember(control: MemberControl, load: Load): Promise<La
     const limit = STORAGE_LIMIT_BYTES[record.isolation]
     if ((await stat(path)).size > limit * sizeMargin)
       throw new Error(`the copy is larger than the ${limit >> 20} MiB that this member can hold`)
+    if (record.storage === 'sqlite') await folder.persist()
     // The old process must be gone first. It has the storage file open, and its answers would be mistaken for those of
     // the restarted member.
     await endProcess(control, folder, record)

@@ -3,7 +3,7 @@
  * Every member loads this file, so it may import only what a running member needs.
  */
 
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import {
   type Findings,
@@ -24,6 +24,7 @@ import { renderKubeconfig, startControlPlane } from '../../../embedded-kubernete
 import { initialObjects } from '../../../embedded-kubernetes/simulation/initial-objects.ts'
 import type { ClusterReview } from '../../../embedded-kubernetes/simulation/review/review.ts'
 import { leadsToPod, type ServiceAddress } from '../../../embedded-kubernetes/simulation/review/services.ts'
+import { writeWholeSync } from '../../../net/write-file.ts'
 import { versionNotice } from '../git-version.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import {
@@ -77,7 +78,7 @@ export async function startMemberServer(options: MemberServerOptions): Promise<M
       damaged: damaged.length === 0 ? undefined : damaged,
       lostWrites: controlPlane.lostWrites,
     })
-    writeWhole(join(folder, memberFile.ready), ready)
+    writeReport(join(folder, memberFile.ready), ready)
     return { port: controlPlane.port, isCurrent: () => readCurrentRecord(folder, launchId) !== undefined, close }
   } catch (error) {
     writeFailure(options, record, error)
@@ -221,11 +222,10 @@ function readCurrentRecord(folder: string, launchId: string): MemberRecord | und
 
 function writeFailure({ folder, launchId }: MemberServerOptions, record: MemberRecord, error: unknown): void {
   const failure = { launch: launchId, ...describeStartFailure(error, record, folder) }
-  writeWhole(join(folder, memberFile.failure), failure)
+  writeReport(join(folder, memberFile.failure), failure)
 }
 
 /** Writes a JSON file atomically. The file is not synced, because a power cut also ends the process that it describes. */
-function writeWhole(path: string, value: object): void {
-  writeFileSync(`${path}.tmp`, JSON.stringify(value), { mode: 0o600 })
-  renameSync(`${path}.tmp`, path)
+function writeReport(path: string, value: object): void {
+  writeWholeSync(path, JSON.stringify(value), { isTransient: true })
 }

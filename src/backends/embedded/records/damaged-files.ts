@@ -2,8 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
-import { readTextIfThere } from './atomic-file.ts'
-import { openMemberFolder } from './member-folder.ts'
+import { openMemberFolder, readTextIfThere } from './member-folder.ts'
 import { CorruptRecordError, memberFile, pkiFile } from './member-record.ts'
 
 export const hasDatabase = (folder: string): boolean =>

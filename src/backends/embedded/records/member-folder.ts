@@ -1,10 +1,11 @@
 /** Lets the launcher read and write the files in a member's folder. `member-record.ts` describes those files. */
+import { existsSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
 import type { Pki } from '../../../embedded-kubernetes/control-plane/index.ts'
+import { flush, writeWhole, writeWholeFolder } from '../../../net/write-file.ts'
 import { isAlive } from '../processes/process-identity.ts'
-import { readTextIfThere, writeFileAtomically, writeFolderAtomically } from './atomic-file.ts'
 import {
   CorruptRecordError,
   type FailureRecord,
@@ -24,6 +25,11 @@ export interface MemberFolder {
   writeRecord(record: MemberRecord): Promise<void>
   /** Creates the folder with its keys, replacing the remains of an interrupted attempt. */
   create(makePki: () => Promise<Pki>): Promise<void>
+  /**
+   * Makes the folder's own name, and the copy that the member is to load, survive a power cut. Only a member that
+   * keeps its objects on disk needs that.
+   */
+  persist(): Promise<void>
   readPki(): Promise<Pki>
   /** Returns the content of `ready.json` if the file was written for this launch. */
   readReady(launchId: string): Promise<ReadyRecord | undefined>
@@ -48,12 +54,17 @@ export function openMemberFolder(path: string): MemberFolder {
   return {
     path,
     readRecord: () => readParsed(file(memberFile.record), parseMemberRecord),
-    writeRecord: (record) => writeFileAtomically(file(memberFile.record), `${JSON.stringify(record, undefined, 2)}\n`),
+    writeRecord: (record) => writeWhole(file(memberFile.record), `${JSON.stringify(record, undefined, 2)}\n`),
     async create(makePki) {
       const pki = await makePki()
       await mkdir(path, { recursive: true, mode: 0o700 })
       await rm(file(memberFile.pki), { recursive: true, force: true })
-      await writeFolderAtomically(file(memberFile.pki), pkiFiles(pki))
+      await writeWholeFolder(file(memberFile.pki), pkiFiles(pki))
+    },
+    async persist() {
+      const copies = [file(memberFile.copy)].filter(existsSync)
+      // The folder of all members may be new too, so its own name is synced as well.
+      await Promise.all([...copies, dirname(path), dirname(dirname(path))].map(flush))
     },
     readPki: () => readPki(file(memberFile.pki)),
     readReady: (launchId) => readOfLaunch(file(memberFile.ready), parseReadyRecord, launchId),
@@ -65,6 +76,16 @@ export function openMemberFolder(path: string): MemberFolder {
     lastLogLine: () => lastLine(file(memberFile.log)),
     list: () => listIfThere(path),
     remove: () => removeFolder(path),
+  }
+}
+
+export async function readTextIfThere(path: string): Promise<string | undefined> {
+  try {
+    return await readFile(path, 'utf8')
+  } catch (error) {
+    // ENOTDIR means that a part of the path is a file instead of a folder.
+    if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return undefined
+    throw error
   }
 }
 

@@ -8,9 +8,9 @@ import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { createKeyedQueue } from '../../../base/keyed-queue.ts'
 import type { Clock } from '../../../kube/clock.ts'
+import { writeWhole } from '../../../net/write-file.ts'
 import type { DetachedProcesses } from '../processes/detached-process.ts'
 import { findByArgument, isAlive, type ProcessIdentity } from '../processes/process-identity.ts'
-import { writeFileAtomically } from '../records/atomic-file.ts'
 import { readUnlessCorrupt } from '../records/member-folder.ts'
 import { type HostRecord, hostFile, parseHostRecord } from './shared-protocol.ts'
 
@@ -47,7 +47,7 @@ export function createHostProcess({ sharedDir, processes, onExit, clock }: HostP
     const launch = { id: randomBytes(16).toString('hex'), at: clock.now() }
     await mkdir(sharedDir, { recursive: true, mode: 0o700 })
     const socket = await socketPath(sharedDir)
-    await writeFileAtomically(recordPath, JSON.stringify({ launch, socket }))
+    await writeWhole(recordPath, JSON.stringify({ launch, socket }))
     const identity = await processes.spawn({
       program: 'shared-process',
       args: [sharedDir, launch.id, socket],
@@ -55,7 +55,7 @@ export function createHostProcess({ sharedDir, processes, onExit, clock }: HostP
       onReady: () => undefined,
       onExit: exited,
     })
-    await writeFileAtomically(recordPath, JSON.stringify({ launch: { ...launch, process: identity }, socket }))
+    await writeWhole(recordPath, JSON.stringify({ launch: { ...launch, process: identity }, socket }))
     return identity
   }
   const present = () => livingHost(sharedDir)

@@ -5,7 +5,7 @@
  */
 
 import { createWriteStream, existsSync } from 'node:fs'
-import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
@@ -18,6 +18,7 @@ import { linkTarget } from '../../../client/save-file.ts'
 import { isDamagedCopy } from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { tarOf } from '../../../net/tar.ts'
+import { moveIntoPlace } from '../../../net/write-file.ts'
 import { markStateDir, memberNames, type StateDir, stateDirAt } from '../../../operator/start/state-dir.ts'
 import { IGNORE_ALL, isKobeState } from '../../../operator/start/state-owner.ts'
 import type { CommandContext } from '../../define-command.ts'
@@ -46,7 +47,7 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
     if (damaged.length > 0 && existsSync(target))
       throw damageError(`no backup was written, so that a damaged one does not replace ${path}`, damaged)
     const bytes = await pack(copy.path, join(work, 'archive'), context.signal)
-    await rename(join(work, 'archive'), target)
+    await moveIntoPlace(join(work, 'archive'), target)
     // The archive is kept, because it may be the only copy of the intact clusters on a disk that is failing.
     if (damaged.length > 0)
       throw damageError(`the backup in ${path} is damaged, and can be restored only in part`, damaged)
@@ -190,7 +191,7 @@ async function pack(folder: string, archive: string, signal: AbortSignal): Promi
   await pipeline(
     tarOf(dirname(folder), [`./${basename(folder)}`], { withOwners: true }),
     createGzip(),
-    createWriteStream(archive, { flags: 'wx', mode: 0o600, flush: true }),
+    createWriteStream(archive, { flags: 'wx', mode: 0o600 }),
     { signal },
   )
   return (await stat(archive)).size

@@ -5,7 +5,8 @@
  * - `<path>-mark` contains the last acknowledged revision. It exists while the store is open, and after a crash.
  * - `<path>.damaged-log` contains what was left of the log. It exists from a loss until the user deletes it.
  */
-import { closeSync, openSync, readFileSync, rmSync, statSync, writeFileSync, writeSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, rmSync, statSync, writeSync } from 'node:fs'
+import { writeWholeSync } from '../../../net/write-file.ts'
 import { counterChecksum } from './row-check.ts'
 import { openingError, sizeOf } from './sqlite-file.ts'
 import { dropsCommits } from './sqlite-log.ts'
@@ -47,7 +48,7 @@ export const hasLostWrites = ({ log, acknowledged }: CrashRemains, recoveredRevi
 
 /** Saves the damaged log. As long as that file exists, every start reports the lost writes, because this start may fail or go unnoticed. */
 export function recordLostWrites(path: string, { log }: CrashRemains): void {
-  writeFileSync(keptLogPath(path), log, { mode: 0o600, flush: true })
+  writeWholeSync(keptLogPath(path), log)
 }
 
 export function describeLostWrites(path: string): string | undefined {

@@ -2,20 +2,11 @@
  * Rewrites a storage file in the current format, without damaged data. The new file is complete and synced before it
  * replaces the old one, so a crash leaves one or the other.
  */
-import {
-  closeSync,
-  copyFileSync,
-  fsyncSync,
-  linkSync,
-  mkdirSync,
-  openSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { copyFileSync, linkSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { errorMessage } from '../../../base/error-message.ts'
+import { flushSync } from '../../../net/write-file.ts'
 import type { DamagedObject } from './persistence.ts'
 import { type FileContent, fillFile, sizeOf } from './sqlite-file.ts'
 import type { LostObject, Scan } from './sqlite-scan.ts'
@@ -39,7 +30,7 @@ export function renewFile(path: string, scan: Scan): readonly DamagedObject[] {
     if (scan.whole) requireFolded(path)
     else keepDamaged(path, keptIn, scan.lost)
     renameSync(next, path)
-    flushFolder(dirname(path))
+    flushSync(dirname(path))
     return setAside
   } catch (error) {
     rmSync(next, { force: true, recursive: true })
@@ -79,6 +70,8 @@ function keepDamaged(path: string, folder: string, lost: readonly LostObject[]):
   // A write-ahead log is left only if SQLite could not checkpoint it. It is moved to the folder with the damaged file.
   const log = `${path}-wal`
   if (sizeOf(log) > 0) renameSync(log, join(folder, basename(log)))
+  // The damaged file is about to be replaced, so a power cut must not take its only copy.
+  for (const kept of [join(folder, basename(path)), folder]) flushSync(kept)
 }
 
 /** Throws if the old file still has a write-ahead log, because SQLite would apply that log to the new file. */
@@ -92,16 +85,5 @@ function linkOrCopy(from: string, to: string): void {
   } catch {
     // Some file systems do not support hard links.
     copyFileSync(from, to)
-  }
-}
-
-function flushFolder(path: string): void {
-  // Windows cannot open a directory.
-  if (process.platform === 'win32') return
-  const folder = openSync(path, 'r')
-  try {
-    fsyncSync(folder)
-  } finally {
-    closeSync(folder)
   }
 }

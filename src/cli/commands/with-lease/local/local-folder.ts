@@ -38,7 +38,7 @@ export function noteKubeconfig(
   folder: string,
   { kubeconfigPath, kubeconfig }: { kubeconfigPath: string; kubeconfig: string },
 ): void {
-  writePrivate(join(folder, LEASE_FILE), JSON.stringify({ kubeconfigPath, kubeconfig }))
+  writePrivate(join(folder, LEASE_FILE), JSON.stringify({ kubeconfigPath, kubeconfig }), { isTransient: true })
 }
 
 async function remove(folder: string): Promise<void> {
