@@ -48,6 +48,14 @@ describe('create', () => {
     })
   })
 
+  it.each(['', '?dryRun=All'])('answers 409 for a taken name that looks generated (%j)', async (query) => {
+    const name = query === '' ? 'twice-bcdfg' : 'twice-hjklm'
+    const body = configMap(name, {}, { generateName: 'twice-' })
+    expect((await server.post(CONFIGMAPS, body)).json.metadata.name).toBe(name)
+    const { status, json } = await server.post(`${CONFIGMAPS}${query}`, body)
+    expect([status, json.reason]).toEqual([409, 'AlreadyExists'])
+  })
+
   it('makes a name from generateName', async () => {
     const body = configMap('', {}, { name: undefined, generateName: 'gen-' })
     const [one, two] = [await server.post(CONFIGMAPS, body), await server.post(CONFIGMAPS, body)]

@@ -64,7 +64,7 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   const stored = yield* toStoredForm(core, definition, object)
   if (!request.dryRun) yield* prepareToStore(definition, stored)
   commit()
-  return storeNew(core, request, object, stored)
+  return storeNew(core, request, { incoming, object }, stored)
 }
 
 /**
@@ -238,10 +238,11 @@ function* validateCustom(
   return [...errors, ...embedded, ...(yield* validateRules(schema(), object, errors, old))]
 }
 
-function storeNew(core: WriteCore, request: WriteRequest, object: StoredObject, stored: StoredObject): Written {
+function storeNew(core: WriteCore, request: WriteRequest, prepared: Prepared, stored: StoredObject): Written {
   const { definition, dryRun } = request
+  const { object } = prepared
   const storage = storageName(definition)
-  const key = freeKey(core, storage, definition, object.metadata)
+  const key = freeKey(core, storage, definition, prepared)
   if (dryRun) return { object, changed: true }
   stored.metadata.name = object.metadata.name
   markWritten(definition, object)
@@ -256,9 +257,10 @@ function taken(definition: ResourceDefinition, { name, deletionTimestamp }: Stor
   return new ApiError(409, 'AlreadyExists', `object is being deleted: ${error.message}`, details)
 }
 
-/** Returns a free storage key. A generated name that is taken is generated again. */
-function freeKey(core: WriteCore, storage: string, definition: ResourceDefinition, meta: StoredMeta): string {
-  const generated = meta.generateName !== undefined && meta.name.length === meta.generateName.length + 5
+/** Returns a free storage key. A name that is taken is generated again only if the request had no name. */
+function freeKey(core: WriteCore, storage: string, definition: ResourceDefinition, prepared: Prepared): string {
+  const meta = prepared.object.metadata
+  const generated = prepared.incoming.meta.name === undefined
   for (let attempt = 1; ; attempt += 1) {
     const key = keyOf(meta.namespace, meta.name)
     const holder = core.store.get(storage, key)
