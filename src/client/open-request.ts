@@ -9,13 +9,17 @@ import { hostOf, openTunnel, proxyFor, proxyHeaders } from '../net/proxy.ts'
 export type OpenOptions = Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders }
 
 /**
- * Returns the TLS options that trust the system's CAs. They are built once, because parsing the CAs takes tens of
- * milliseconds. A separate agent keeps these connections apart from the other connections of the process.
+ * Every request has an agent of Kobe's own, or its own socket. Under NODE_USE_ENV_PROXY, the global agents of Node.js
+ * choose a proxy by other rules than `proxyFor`, and would send it the token that is meant for a server on loopback.
  */
+const POOL = { keepAlive: true, timeout: 5_000 }
+const plainAgent = once(() => new nodeHttp.Agent(POOL))
+const secureAgent = once(async () => new (await import('node:https')).Agent(POOL))
+
+/** Returns the TLS options that trust the system's CAs. They are built once, because parsing the CAs takes tens of milliseconds. */
 const systemTrust = once(async () => {
   const { systemCertificates } = await import('../net/system-ca.ts')
-  const secureContext = (await import('node:tls')).createSecureContext({ ca: systemCertificates() })
-  return { secureContext, agent: new (await import('node:https')).Agent({ keepAlive: true, timeout: 5_000 }) }
+  return { secureContext: (await import('node:tls')).createSecureContext({ ca: systemCertificates() }) }
 })
 
 export async function openRequest(url: URL, options: OpenOptions, ca: string | undefined): Promise<ClientRequest> {
@@ -29,7 +33,7 @@ export async function tlsOptions(url: URL, ca: string | undefined, signal: Abort
   const proxy = proxyFor(url, processEnv())
   // As in kubectl, `ca` may be an intermediate CA. Without `allowPartialTrustChain`, OpenSSL insists on a self-signed root.
   const trust = ca === undefined ? await systemTrust() : { ca, allowPartialTrustChain: true }
-  if (proxy === undefined) return trust
+  if (proxy === undefined) return { ...trust, agent: await secureAgent() }
   const { connect } = await import('node:tls')
   const socket = await openTunnel(proxy, url, signal)
   const host = hostOf(url)
@@ -38,11 +42,11 @@ export async function tlsOptions(url: URL, ca: string | undefined, signal: Abort
 }
 
 async function openPlain(url: URL, options: OpenOptions, proxy: URL | undefined): Promise<ClientRequest> {
-  if (proxy === undefined) return nodeHttp.request(url, options)
+  if (proxy === undefined) return nodeHttp.request(url, { ...options, agent: plainAgent() })
   if (proxy.protocol === 'https:') {
     const socket = await openTunnel(proxy, url, options.signal)
     return nodeHttp.request(url, { ...options, createConnection: () => socket })
   }
   const headers = { ...options.headers, host: url.host, ...proxyHeaders(proxy) }
-  return nodeHttp.request(proxy.origin, { ...options, path: url.href, headers })
+  return nodeHttp.request(proxy.origin, { ...options, path: url.href, headers, agent: plainAgent() })
 }

@@ -88,6 +88,25 @@ describe.runIf(needs('kubectl'))('a public URL', () => {
     expect(await kobe.cliOk('lease', '--print')).toContain(`"${readFileSync(join(kobe.dir, 'ca.crt'), 'base64')}"`)
   })
 
+  test('loopback is reached without the proxy, even if Node.js is told to use it', async () => {
+    let connections = 0
+    const count = () => {
+      connections += 1
+    }
+    proxy.on('connection', count)
+    const { HTTP_PROXY: url } = viaProxy()
+    const lowerCase = { http_proxy: url, https_proxy: url, no_proxy: 'localhost' }
+    Object.assign(kobe.env, viaProxy(), lowerCase, { NO_PROXY: 'localhost', NODE_USE_ENV_PROXY: '1' })
+    await kobe.up()
+    const { endpoint, httpsEndpoint, token } = state('client.json')
+    for (const target of [endpoint, `${httpsEndpoint} --ca .kobe/tls/ca.crt`])
+      expect(await shellOk(kobe, `kobe pools --endpoint ${target}`, { KOBE_TOKEN: token })).toContain('ci-small')
+    expect(connections).toBe(0)
+    await kobe.cliOk('version', '--endpoint', 'http://kobe.test')
+    expect(connections).toBeGreaterThan(0)
+    proxy.off('connection', count)
+  })
+
   test('plain HTTP uses HTTP_PROXY; a refusing proxy is named without its password', async () => {
     expect(await shellOk(kobe, 'kobe version --endpoint http://kobe.test', viaProxy())).toContain(
       'proxied http://kobe.test/v1/status',
