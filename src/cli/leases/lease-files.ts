@@ -32,7 +32,8 @@ export async function writeLeaseFile(context: CommandContext, lease: UsableLease
   const stem = `kobe-${lease.profile}-${shortId(lease.id)}`
   const path = pathOf(context, given ?? join(kubeFolder(context), `${stem}.yaml`))
   const [identity, { addLease, markOf }] = await Promise.all([identityOf(api), writer()])
-  const record = { endpoint: api.target.endpoint, path, identity, ...markOf(lease) }
+  const { alias, profile } = lease
+  const record = { endpoint: api.target.endpoint, path, identity, alias, profile, ...markOf(lease) }
   const isKnown = readRecords(env).some((other) => isSameFile(record, other))
   // The file is recorded before it is written, because after a crash in between, an unrecorded file would never be cleaned up.
   await changeRecord(env, record, 'add')
@@ -70,6 +71,27 @@ export function filesOf(context: CommandContext, api: KobeApi, ids: readonly str
       .map((id) => ({ endpoint: api.target.endpoint, id, path: join(folder, name) })),
   )
   return [...recorded, ...named.filter((file) => !recorded.some((record) => isSameFile(file, record)))]
+}
+
+/**
+ * Returns the kubeconfig files of the caller's ended leases that have `name` as their ID, alias or pool, or of all of
+ * them without a name. A lease that the server does not find may be someone else's and still in use, so a file is
+ * returned only if its lease is confirmed to have ended.
+ */
+export async function filesOfEnded(
+  context: CommandContext,
+  api: KobeApi,
+  name: string | undefined,
+): Promise<readonly FileRecord[]> {
+  const recorded = recordedFiles(context, api)
+  // An ID needs no list, which the caller may be unable to get.
+  const givenIds = name?.startsWith('lease-') ? [name] : []
+  const leases = givenIds.length > 0 ? [] : await context.call('listLeases', {})
+  const named = [...recorded, ...leases].filter(
+    ({ alias, profile }) => name === undefined || alias === name || profile === name,
+  )
+  const ids = new Set([...givenIds, ...named.map(({ id }) => id)])
+  return await orphansAmong(api, filesOf(context, api, [...ids]), leases)
 }
 
 /**
