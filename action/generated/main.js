@@ -2730,13 +2730,15 @@ async function releaseAfterForks(api, id, report) {
 		await clock.pause(500, {});
 	}
 }
-async function releaseLease(api, id, signal, { reason, job } = {}) {
+async function releaseLease(api, id, signal, { reason, job, isQueued } = {}) {
+	const query = omitUndefined({
+		reason,
+		job,
+		if_phase: isQueued ? "Pending" : void 0
+	});
 	const input = {
 		params: { id },
-		query: {
-			...reason !== void 0 && { reason },
-			...job && { job }
-		}
+		query
 	};
 	return await api.call("releaseLease", input, {
 		...RELEASE_OPTIONS,

@@ -225,5 +225,8 @@ export function describeDrainCause(
     .join(': ')
 }
 
+/** The beginning of the sentence that names the workloads which are down. It comes first in a headline. */
+export const DOWN = 'Down: '
+
 /** The part of a headline which says that users were affected, although every workload may have kept a Ready pod. */
 export const SERVICE_CHECK_FAILED = 'A service check failed'

@@ -1,6 +1,6 @@
 /** Says whether a node operation has taken workloads down, for the CLI and the web page. */
 
-import { SERVICE_CHECK_FAILED } from '../api/causes.ts'
+import { DOWN, SERVICE_CHECK_FAILED } from '../api/causes.ts'
 import { someOf } from '../base/some-of.ts'
 import type { Answer } from './operations.ts'
 
@@ -14,11 +14,9 @@ export function outageText({
   message,
   reason,
 }: Pick<Answer<'getOperation'>, 'gaps' | 'result' | 'message' | 'reason'>): string | undefined {
+  if (result?.headline?.startsWith(DOWN)) return undefined
   const down = (gaps?.items ?? []).filter(({ ongoing }) => ongoing).map(({ name }) => name)
-  if (down.length > 0) return result?.headline ? undefined : `Down: ${someOf(down)}`
-  // Even without an ongoing gap, the headline can name workloads that have been down since an earlier operation. Saying
-  // that nothing is down would contradict it.
-  if (result?.headline?.startsWith('Down: ')) return undefined
+  if (down.length > 0) return DOWN + someOf(down)
   // A service can suffer while all of its pods are Ready, so it would mislead to say that nothing went down.
   const hasSuffered = [result?.headline, message].some((text) => text?.includes(SERVICE_CHECK_FAILED))
   if (hasSuffered || reason === 'HealthCheckFailing') return undefined

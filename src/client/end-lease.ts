@@ -1,4 +1,5 @@
 /** Releases or keeps a lease. */
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { KobeApi } from './api.ts'
 import { ignoreError, isNotFound, KobeError } from './errors.ts'
 import { ATTEMPT_TIMEOUT_MS, countDown, systemClock } from './retry.ts'
@@ -38,6 +39,12 @@ export async function releaseAfterForks(api: KobeApi, id: string, report?: JobRe
   }
 }
 
+interface Release extends JobReport {
+  readonly reason?: string | undefined
+  /** Whether the user was shown a queued lease. The server then refuses if the lease has got a cluster since. */
+  readonly isQueued?: boolean | undefined
+}
+
 /**
  * Releases a lease and returns whether it existed. If the lease belongs to someone else, its holder is shown `reason`.
  * @throws KobeError if the server is unreachable or refuses the release.
@@ -46,9 +53,10 @@ export async function releaseLease(
   api: KobeApi,
   id: string,
   signal?: AbortSignal,
-  { reason, job }: JobReport & { readonly reason?: string | undefined } = {},
+  { reason, job, isQueued }: Release = {},
 ): Promise<boolean> {
-  const input = { params: { id }, query: { ...(reason !== undefined && { reason }), ...(job && { job }) } }
+  const query = omitUndefined({ reason, job, if_phase: isQueued ? ('Pending' as const) : undefined })
+  const input = { params: { id }, query }
   const released = api.call('releaseLease', input, { ...RELEASE_OPTIONS, signal }).then(() => true)
   return (await released.catch(ignoreError(isNotFound))) ?? false
 }

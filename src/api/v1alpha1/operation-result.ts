@@ -97,7 +97,7 @@ const GapSchema = object('One outage of a workload or Service.', {
   workload: optional(name('For a Service: the workload of its last pod.', { maxLength: 400 })),
   since: timestamp('When the outage began.'),
   seconds: optional(count('How long the outage lasted. Absent until the outage or the operation ends.')),
-  ongoing: optional(flag('Whether the outage still lasted when Kobe last checked.')),
+  ongoing: optional(flag('Whether the outage still lasts. The operator keeps checking after the operation has ended.')),
   nodes: list('The first ten nodes that were in progress when the outage began.', nodeName, { maxItems: 10 }),
   foreseen: optional(
     flag("Whether the operation's initial plan predicted the outage. Absent if that plan is not known."),

@@ -54,8 +54,8 @@ export async function findLease(
   scope: LeaseScope = 'active',
   retries?: CallOptions,
 ): Promise<string> {
-  const id = await findLeaseIfAny(context, target, scope, retries)
-  if (id !== undefined) return id
+  const found = await findLeaseIfAny(context, target, scope, retries)
+  if (found !== undefined) return found.id
   throw new UserError(noLeaseText(target, scope), { fix: '`kobe list` shows your leases', exitCode: EXIT.notFound })
 }
 
@@ -66,23 +66,23 @@ export const noLeaseText = (target: string | undefined, scope: LeaseScope): stri
 
 /**
  * Returns the ID of the lease that `target` names, or undefined if none matches. If several match, it asks the user on
- * a terminal, and otherwise throws.
+ * a terminal, and otherwise throws. `shownPhase` is the phase that the question has shown for the chosen lease.
  */
 export async function findLeaseIfAny(
   context: CommandContext,
   target: string | undefined,
   scope: LeaseScope,
   retries?: CallOptions,
-): Promise<string | undefined> {
+): Promise<{ readonly id: string; readonly shownPhase?: string | undefined } | undefined> {
   const named = searchLeases(await leasesFor(context, target, retries), target, scope)
   const [only, ...others] = named
   // An argument that looks like an ID is passed on even if it is not in the list, because an ended lease may be missing
   // there. The server decides whether it exists.
-  if (only === undefined) return target?.startsWith('lease-') ? target : undefined
-  if (others.length === 0) return only.id
+  if (only === undefined) return target?.startsWith('lease-') ? { id: target } : undefined
+  if (others.length === 0) return { id: only.id }
   const rows = named.map(({ id, profile, phase, alias = '' }) => [id, profile, phase, alias])
   const chosen = await choose(context, 'Which lease?', rows)
-  if (chosen !== undefined) return chosen
+  if (chosen !== undefined) return { id: chosen, shownPhase: named.find(({ id }) => id === chosen)?.phase }
   throw usageError(
     `${named.length} ${kindOf(scope)}s match: ${named.map(({ id }) => id).join(', ')}`,
     'pass one of these IDs',

@@ -244,6 +244,7 @@ const TOLD_IN_SHORT: ReadonlySet<string> = new Set([
   'Provisioning',
   'Interruption',
   'StartFirst',
+  'NodeTimeout',
 ])
 
 export const isToldInShort = ({ level, reason }: RolloutPlan['notes'][number]): boolean =>

@@ -24,22 +24,28 @@ export async function previewOrRun(
   const plan = await context.call('planRolloutOfSettings', { params: { name: cluster }, body })
   if (input.options.dryRun === true) return await printDryRun(context, plan)
   const forecast = announcePlan(context, plan, type)
-  await askBeforeForcing(context, input, plan)
-  return await beginAndFollow(context, { ...body, cluster, type }, { ...following, forecast })
+  const approved = await askBeforeForcing(context, input, plan)
+  return await beginAndFollow(context, { ...body, ...approved, cluster, type }, { ...following, forecast })
 }
 
 /**
  * Asks for confirmation if the operation would delete pods despite their disruption budgets. The plan decides this and
- * not the options, because the cluster's `drain.onTimeout` can force a drain too.
+ * not the options, because the cluster's `drain.onTimeout` can force a drain too. Returns the request's field that makes
+ * the server refuse if the plan has changed while the question was open.
  */
-export async function askBeforeForcing(context: CommandContext, input: CommandInput, plan: Forcing): Promise<void> {
+export async function askBeforeForcing(
+  context: CommandContext,
+  input: CommandInput,
+  plan: Forcing,
+): Promise<{ planDigest?: string }> {
   const harm = describeForcing(plan)
-  if (harm === undefined) return
+  if (harm === undefined) return {}
   const wasAsked = await askBeforeHarm(context, input, harm)
   if (!wasAsked && context.format !== 'json') context.output.note(`warning: ${harm}`)
+  return wasAsked && plan.digest !== undefined ? { planDigest: plan.digest } : {}
 }
 
-type Forcing = { readonly cluster: string; readonly forcesDrainAfter?: string | undefined }
+type Forcing = Pick<RolloutPlan, 'cluster' | 'digest'> & { readonly forcesDrainAfter?: string | undefined }
 
 const describeForcing = ({ cluster, forcesDrainAfter }: Forcing): string | undefined =>
   forcesDrainAfter &&

@@ -63,6 +63,8 @@ export type Operations = {
     query?: {
       /** The result of the job that used the lease. `kobe pool history` shows the totals for each version of the pool's template. */
       job?: 'passed' | 'failed'
+      /** Release the lease only while it is in the queue. If it has got a cluster, the request is refused. */
+      if_phase?: 'Pending'
       /** If you end somebody else's lease, your reason in one line. The holder of the lease sees this text. */
       reason?: string
     }
@@ -547,6 +549,8 @@ export type Operations = {
     query?: {
       /** Also lift the freezes of other requesters, and those that were created as ConfigMaps. */
       all?: 'true' | 'false'
+      /** The freezes that you have seen, as `NAME@SINCE` with commas between them. If the request would lift another one, it is refused. */
+      shown?: string
     }
     /** The cluster, with the freezes that still hold. */
     answer: {
@@ -1347,6 +1351,7 @@ export type Error = {
     | 'diagnostics_not_found'
     | 'alias_in_use'
     | 'lease_ended'
+    | 'lease_changed'
     | 'fork_pending'
     | 'conflict_retryable'
     | 'cleanup_mode_unsupported'
@@ -1378,6 +1383,7 @@ export type Error = {
     | 'cluster_busy'
     | 'maintenance_unfinished'
     | 'cluster_state_refused'
+    | 'freezes_changed'
     | 'frozen_by_policy'
     | 'invalid_kubeconfig'
     | 'credentials_refused'
@@ -2049,7 +2055,7 @@ export type Operation = {
       since: string
       /** How long the outage lasted. Absent until the outage or the operation ends. */
       seconds?: number
-      /** Whether the outage still lasted when Kobe last checked. */
+      /** Whether the outage still lasts. The operator keeps checking after the operation has ended. */
       ongoing?: boolean
       /**
        * The first ten nodes that were in progress when the outage began.
@@ -2084,7 +2090,7 @@ export type Operation = {
       since: string
       /** How long the outage lasted. Absent until the outage or the operation ends. */
       seconds?: number
-      /** Whether the outage still lasted when Kobe last checked. */
+      /** Whether the outage still lasts. The operator keeps checking after the operation has ended. */
       ongoing?: boolean
       /**
        * The first ten nodes that were in progress when the outage began.
@@ -2925,7 +2931,7 @@ export type Overview = {
         since: string
         /** How long the outage lasted. Absent until the outage or the operation ends. */
         seconds?: number
-        /** Whether the outage still lasted when Kobe last checked. */
+        /** Whether the outage still lasts. The operator keeps checking after the operation has ended. */
         ongoing?: boolean
         /**
          * The first ten nodes that were in progress when the outage began.
@@ -2960,7 +2966,7 @@ export type Overview = {
         since: string
         /** How long the outage lasted. Absent until the outage or the operation ends. */
         seconds?: number
-        /** Whether the outage still lasted when Kobe last checked. */
+        /** Whether the outage still lasts. The operator keeps checking after the operation has ended. */
         ongoing?: boolean
         /**
          * The first ten nodes that were in progress when the outage began.
@@ -3981,7 +3987,7 @@ export type RestartRequest = {
 export type RolloutPlan = {
   /** Name of the cluster. */
   cluster: string
-  /** Stands for the nodes, their changes and the stored groups. Pass it as `planDigest` to start only this plan. */
+  /** Stands for the nodes, their changes, the stored groups, the foreseen outages and a forced drain. Pass it as `planDigest` to start only this plan. */
   digest?: string
   /** State of the cluster. */
   state:

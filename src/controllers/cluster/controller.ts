@@ -12,7 +12,7 @@ import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type ManagedClusterPlan, planManagedCluster } from '../../core/nodes/cluster/plan-managed-cluster.ts'
 import type { ManagedClusterObserved } from '../../core/nodes/model.ts'
-import { hasAftermath, planAftermath } from '../../core/nodes/rotation/aftermath.ts'
+import { hasAftermath, planAftermath, planGapRecords } from '../../core/nodes/rotation/aftermath.ts'
 import { stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
@@ -115,18 +115,19 @@ export function createClusterController(deps: ControllerDeps): Controller {
 }
 
 /**
- * Cleans up after an operation: returns recovered nodes to the load balancers, and removes recovered workloads from
- * `status.damage`. Returns true if it wrote the status, which triggers the next reconcile.
+ * Cleans up after an operation: returns recovered nodes to the load balancers, closes the gaps of workloads that are
+ * back, and removes them from `status.damage`. Returns true if it wrote the cluster's status, which triggers the next
+ * reconcile.
  */
 async function settleAftermath(deps: ControllerDeps, observed: ManagedClusterObserved): Promise<boolean> {
   const { cluster } = observed
   if (isDeleting(cluster) || !hasAftermath(observed)) return false
   const seen = await observeCluster(deps, cluster)
   const now = deps.clock.now()
-  const { damage, writes } = planAftermath(
-    { ...seen.facts, cluster, capabilities: capabilitiesOf(seen), freezes: [] },
-    now,
-  )
+  const withPods = { ...seen.facts, cluster, capabilities: capabilitiesOf(seen), freezes: [] }
+  for (const { operation, gaps } of planGapRecords(withPods, observed.operations, now))
+    await writeStatus(deps.client, deps.caches.operations, operation, { ...operation.status, gaps })
+  const { damage, writes } = planAftermath(withPods, now)
   for (const write of writes)
     if (seen.session) await patchNode(seen.session, write, changeOf(marksOf(cluster), write, now))
   if (damage?.length === cluster.status?.damage?.length) return false

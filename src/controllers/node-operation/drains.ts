@@ -10,6 +10,7 @@ import { planDrain } from '../../core/drain/plan-drain.ts'
 import type { PodRef } from '../../core/drain/pod.ts'
 import { claimsHolding, unservedClaims } from '../../core/drain/successors.ts'
 import { podsReliedOn } from '../../core/nodes/availability/index.ts'
+import { staysThroughRollback } from '../../core/nodes/availability/records/damage.ts'
 import { recordedAsForced } from '../../core/nodes/availability/records/forced-pods.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
 import type { ClusterNode, NodesObserved } from '../../core/nodes/model.ts'
@@ -120,10 +121,8 @@ export class Drains {
         [...fresh].map(async (node) => [node, await listPodsOn(context.session.client, node)] as const),
       ),
     )
-    for (const observed of this.#observed(context)) {
-      const { name } = observed.node
-      this.#plans.set(name, planDrain({ ...observed, pods: listed.get(name) ?? observed.pods }, this.#deps.clock.now()))
-    }
+    for (const observed of this.#observed(context, listed))
+      this.#plans.set(observed.node.name, planDrain(observed, this.#deps.clock.now()))
     return context.members.map((member) => {
       const drain = this.#plans.get(member.name)
       return drain === undefined ? member : { ...member, drain }
@@ -157,7 +156,8 @@ export class Drains {
     await Promise.all(passes)
   }
 
-  #observed(context: DrainContext): (DrainObserved & NodeDrain)[] {
+  /** `listed` has the pods of the nodes that were just read from the API server. */
+  #observed(context: DrainContext, listed?: ReadonlyMap<string, DrainObserved['pods']>): (DrainObserved & NodeDrain)[] {
     const { cluster, session, members } = context
     const lock = lockOf(cluster)
     const facts = lock && runFacts(context, lock, this.#deps.clock.now())
@@ -183,7 +183,7 @@ export class Drains {
         policy: { ...drainPolicyOf(context), ...drain.overrides },
         ...(drain.overrides?.awaitSuccessors && awaitedClaims(context, pods)),
         node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },
-        pods,
+        pods: (listed?.get(name) ?? pods).filter((pod) => !facts || !staysThroughRollback(facts, pod)),
         otherPods: podsBeside(name),
         attachedClaims: this.#volumes.claimsOn(name),
       }

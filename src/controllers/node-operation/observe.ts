@@ -5,6 +5,7 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { waitingForNodes } from '../../core/nodes/availability/kept-for-room.ts'
 import { optedInWorkloads } from '../../core/nodes/availability/start-first.ts'
+import { lastingGaps } from '../../core/nodes/gaps/lasting-gaps.ts'
 import type { ClusterFacts, NodesObserved } from '../../core/nodes/model.ts'
 import type { RoomFacts } from '../../core/nodes/room-facts.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
@@ -18,6 +19,7 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { WantedGroup } from '../../providers/provider.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster, observeObstacles } from '../cluster/observe-cluster.ts'
+import { operationsOf } from '../cluster/operations-of.ts'
 import { CALL_TIMEOUT_MS } from '../cluster/provider/provider-calls.ts'
 import { ifComplete } from '../cluster/sessions.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
@@ -98,7 +100,8 @@ export async function observeOperation(
   const room = await placeholders.observe({ cluster, operation }, ifComplete(seen.session))
   const basis = { ...seen.facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] }
   const liveness = { leases: await leases.observe(basis, seen.session) }
-  const watched = pods.observe({ ...basis, ...liveness }, ifComplete(seen.session))
+  const earlierGaps = operationsOf(deps, cluster.metadata).flatMap(lastingGaps)
+  const watched = pods.observe({ ...basis, ...liveness }, ifComplete(seen.session), earlierGaps)
   const facts = await withDrains(
     deps,
     drains,

@@ -8,7 +8,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { MAX_RECORDED } from '../../api/v1alpha1/availability-status.ts'
-import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
+import type { GapRecord, RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import { isPreempted } from '../../core/drain/pod.ts'
 import { isEndpoint, unreadableWorkloads } from '../../core/nodes/availability/workloads.ts'
 import type { PodEvent } from '../../core/nodes/gaps/lost-nodes.ts'
@@ -70,6 +70,7 @@ export class PodWatch {
   observe(
     observed: NodesObserved,
     session: ClusterSession | undefined,
+    earlier: readonly RecordedGap[],
   ): Pick<NodesObserved, 'gaps' | 'preempted' | 'scheduling'> {
     const { operation, cluster } = observed
     const lock = lockOf(cluster)
@@ -89,12 +90,12 @@ export class PodWatch {
     // IMPORTANT: the pods are taken from the cache again, because they must match the buffered events exactly. The
     // observation has awaited other reads since it listed them.
     const scheduling = { ...observed.scheduling, pods: podsToPlanWith(session.pods) }
-    this.#update(runFacts({ ...observed, scheduling }, lock, now), this.#record, session.heardAt(PODS))
+    this.#update(runFacts({ ...observed, scheduling }, lock, now), this.#record, session.heardAt(PODS), earlier)
     this.#preempted = this.#preempted.filter(({ at }) => now - at < PREEMPTION_MS)
     return { scheduling, gaps: this.#record, preempted: this.#preempted.map(({ pod }) => pod) }
   }
 
-  #update(facts: RunFacts, record: GapRecord, heardAt: number): void {
+  #update(facts: RunFacts, record: GapRecord, heardAt: number, earlier: readonly RecordedGap[]): void {
     if (unreadableWorkloads(facts) !== undefined) return
     this.#history = [...this.#history, ...(this.#events ?? [])]
       .filter(({ at }) => facts.now - at < HISTORY_MS)
@@ -102,7 +103,7 @@ export class PodWatch {
     // An operation may start before the caches have synced, which is no unwatched time unless an earlier process has watched.
     const hasBegun = this.#isInherited || (facts.lock.batch ?? facts.lock.batches) !== undefined
     const events = this.#events ?? (hasBegun ? undefined : [])
-    this.#record = recordGaps(facts, record, { events, history: this.#history, heardAt })
+    this.#record = recordGaps(facts, record, { events, history: this.#history, heardAt, earlier })
     this.#events = []
   }
 

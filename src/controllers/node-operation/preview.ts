@@ -5,6 +5,7 @@ import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { isMemberBudget } from '../../core/drain/member-budgets.ts'
 import { type Finding, type FindingKind, previewDrainInSteps } from '../../core/drain/preview.ts'
 import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial.ts'
+import { staysThroughRollback } from '../../core/nodes/availability/records/damage.ts'
 import { optedInWorkloads, startsFirst } from '../../core/nodes/availability/start-first.ts'
 import { allWorkloads } from '../../core/nodes/availability/workloads.ts'
 import { heldFindings } from '../../core/nodes/batches/blocked-nodes.ts'
@@ -60,7 +61,7 @@ export async function previewDrains(
   const steps = previewDrainInSteps(
     {
       nodes,
-      pods: session.pods.snapshot(),
+      pods: session.pods.snapshot().filter((pod) => !staysThroughRollback(facts, pod)),
       budgets,
       leases,
       daemonSets: namesOf(session.daemonSets.list()),

@@ -3,13 +3,14 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { type DrainCause, describeDrainCause, rankOfCause } from '../../api/causes.ts'
+import { parseTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
 import { isPermanent } from './memory.ts'
 import type { Answer, BlockCause, Blocker, DrainObserved, DrainPolicy, ExplainedCause } from './model.ts'
 import { detaching, isKept } from './order.ts'
-import { podName } from './pod.ts'
+import { DEFAULT_GRACE_SECONDS, podName } from './pod.ts'
 
 export interface ClassifiedPod {
   readonly pod: TrimmedPod
@@ -30,8 +31,22 @@ const CAUSE_OF_ANSWER: Readonly<Record<Answer, BlockCause>> = {
   ServerError: 'ServerError',
 }
 
-export function blockersOf(observed: DrainObserved, judged: readonly ClassifiedPod[]): readonly Blocker[] {
-  const groups = Map.groupBy(judged, (one) => causeOf(observed, one))
+/** Returns true if the pod is terminating, and has asked for a long grace period that ends after `until`. */
+const outlasts = ({ metadata, spec }: TrimmedPod, until: number): boolean =>
+  (spec?.terminationGracePeriodSeconds ?? 0) > DEFAULT_GRACE_SECONDS &&
+  (parseTimestamp(metadata.deletionTimestamp) ?? 0) > until
+
+/** `deadline` is when the drain gives up, or with `Force` when it deletes the pods, in epoch milliseconds. */
+export function blockersOf(
+  observed: DrainObserved,
+  judged: readonly ClassifiedPod[],
+  deadline: number,
+): readonly Blocker[] {
+  const until = observed.policy.onTimeout === 'Force' ? observed.operationDeadline : deadline
+  const groups = Map.groupBy(judged, (one) => {
+    const cause = causeOf(observed, one)
+    return cause === 'Terminating' && outlasts(one.pod, until) ? 'LongGracePeriod' : cause
+  })
   const blockers = [...groups].flatMap(([cause, own]) => (cause === undefined ? [] : blocker(observed, cause, own)))
   const claims = detaching(observed)
   if (claims.length > 0) blockers.push({ cause: 'VolumeAttached', pods: claims, budgets: [], attempts: 0 })

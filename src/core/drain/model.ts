@@ -204,6 +204,7 @@ const BLOCK_CAUSES = {
   NoAnswer: 'NoAnswer',
   Conflict: 'Conflict',
   Terminating: 'Terminating',
+  LongGracePeriod: 'LongGracePeriod',
   LongJob: 'LongJob',
   DoNotDisrupt: 'DoNotDisrupt',
   VolumeAttached: 'VolumeAttached',

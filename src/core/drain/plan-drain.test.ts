@@ -291,3 +291,15 @@ test.each([
   const pods = [{ metadata: { ...pod('a').metadata, labels, ownerReferences } }]
   expect(planDrain(observe({ pods }), 1).outcome).toBe(outcome)
 })
+
+test.each([
+  ['1970-01-02T00:00:00Z', 'LongGracePeriod'],
+  ['1970-01-01T00:10:00Z', 'Terminating'],
+])('a drain that the node timeout ends blames a pod whose grace period lasts until %s on %s', (graceEnd, cause) => {
+  const slow = { ...pod('a'), spec: { ...pod('a').spec, terminationGracePeriodSeconds: 86_400 } }
+  const policy = { ...DEFAULT_DRAIN_POLICY, timeoutMs: 90_000_000 }
+  expect(planDrain(observe({ pods: [ending(slow, graceEnd)], policy }), 1_800_000)).toMatchObject({
+    outcome: 'Failed',
+    blockers: [{ cause }],
+  })
+})

@@ -172,7 +172,7 @@ function ending(situation: DrainState, outcome: Exclude<DrainOutcome, 'InProgres
 
 function summarize(situation: DrainState, outcome: DrainOutcome): Omit<DrainPlan, 'actions'> {
   const { observed, judged, left, deadline, now } = situation
-  const blockers = outcome === 'Drained' ? [] : blockersOf(observed, judged)
+  const blockers = outcome === 'Drained' ? [] : blockersOf(observed, judged, deadline)
   const seconds = Math.max(0, Math.round((now - observed.startedAt) / 1000))
   const summary = `${plural(left.length, 'pod')} left`
   const causes = explainBlockers(blockers, observed.policy)

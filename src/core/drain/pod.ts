@@ -126,3 +126,5 @@ export function podFilter(
   const among = memoize((own: readonly TrimmedPod[]) => own.filter(matches))
   return memoize((pods) => [...podsByController(pods).values()].flatMap(among))
 }
+
+export const DEFAULT_GRACE_SECONDS = 30

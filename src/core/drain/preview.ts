@@ -19,6 +19,7 @@ import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DrainPolicy } from './model.ts'
 import {
   controllerKey,
+  DEFAULT_GRACE_SECONDS,
   hasEmptyDirOnDisk,
   hasOperator,
   ownerName,
@@ -178,8 +179,6 @@ function mayOutlastDrain(
   const seconds = gracePeriodSeconds < 0 ? (spec?.terminationGracePeriodSeconds ?? 0) : gracePeriodSeconds
   return timeoutMs > 0 && seconds > DEFAULT_GRACE_SECONDS && seconds * 1000 > maxTimeoutMs
 }
-
-const DEFAULT_GRACE_SECONDS = 30
 
 /**
  * Returns the finding that the pod's PodDisruptionBudgets cause, if any. As in the eviction API, budgets do not apply

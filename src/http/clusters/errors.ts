@@ -36,6 +36,11 @@ export const CLUSTER_ERRORS = {
     'The state of the cluster does not allow it',
     "The cluster's state does not allow the request. `detail` names the current state and the states that allow the request.",
   ),
+  freezes_changed: define(
+    409,
+    'The cluster has a new freeze',
+    'The request would lift a freeze that is not in `shown`, so no freeze was lifted. Read the freezes again, and repeat the request.',
+  ),
   frozen_by_policy: define(
     409,
     'The cluster is frozen by its policy',

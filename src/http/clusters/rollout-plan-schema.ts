@@ -64,7 +64,7 @@ export const RolloutPlanView = object(
     cluster: text('Name of the cluster.'),
     digest: optional(
       text(
-        'Stands for the nodes, their changes and the stored groups. Pass it as `planDigest` to start only this plan.',
+        'Stands for the nodes, their changes, the stored groups, the foreseen outages and a forced drain. Pass it as `planDigest` to start only this plan.',
       ),
     ),
     state: choice(CLUSTER_STATES, 'State of the cluster.'),

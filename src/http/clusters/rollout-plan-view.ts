@@ -9,12 +9,17 @@ import { noteView } from '../server/note-schema.ts'
 import type { RolloutPlanView } from './rollout-plan-schema.ts'
 
 /**
- * Returns a digest of what a user approves in a plan: the nodes, their changes and the cluster's node groups. The order
- * of the nodes and the destinations of evicted pods are left out, because they change all the time.
+ * Returns a digest of what a user approves in a plan: the nodes, their changes, the cluster's node groups, the workloads
+ * that go down, and whether drains are forced. The order of the nodes and the destinations of evicted pods are left out,
+ * because they change all the time.
  */
-function digestOf({ batches }: RolloutPlan, { metadata, spec }: ManagedCluster): string {
+function digestOf(
+  { batches, gaps = [], forcesDrainAfter = '' }: RolloutPlan,
+  { metadata, spec }: ManagedCluster,
+): string {
   const changes = batches.flatMap(({ nodes }) => nodes.map(({ name, reasons }) => [name, ...reasons].join()))
-  return hash('sha256', canonicalJson([metadata.uid, changes.sort(), spec.nodeGroups])).slice(0, 16)
+  const harm = [forcesDrainAfter, ...new Set(gaps.map(({ workload }) => workload).sort())]
+  return hash('sha256', canonicalJson([metadata.uid, changes.sort(), spec.nodeGroups, harm])).slice(0, 16)
 }
 
 export function requireShownPlan(digest: string, plan: RolloutPlan, cluster: ManagedCluster): void {

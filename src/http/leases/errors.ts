@@ -53,6 +53,11 @@ export const LEASE_ERRORS = {
     'The lease has ended',
     'The lease is released, expired or recycling, and cannot be changed.',
   ),
+  lease_changed: define(
+    409,
+    'The lease has got its cluster',
+    'The request has `if_phase=Pending`, but the lease has left the queue, so nothing was released. To destroy its cluster, release the lease without `if_phase`.',
+  ),
   fork_pending: define(
     409,
     'A fork of the lease is still pending',

@@ -23,16 +23,19 @@ import { updateWithRetry } from '../server/update-with-retry.ts'
 import { decideExtension, decideKeep, type Extension } from './extension.ts'
 import type { LeaseStore } from './lease-store.ts'
 
+export interface Release {
+  readonly job?: JobResult | undefined
+  /** Set if the caller means to leave the queue, and has not agreed to destroy a cluster. */
+  readonly ifPhase?: 'Pending' | undefined
+}
+
 export interface LeaseWrites {
   /**
    * Releases a lease, and does nothing if it has already ended. If somebody other than the holder releases it,
    * `revocation` is the message for the holder.
-   * @throws ApiError `lease_not_found` if the lease does not exist.
+   * @throws ApiError `lease_not_found` if the lease does not exist, or `lease_changed` if it is not in `ifPhase`.
    */
-  release(
-    lease: ClusterLease,
-    end?: { readonly revocation?: string; readonly job?: JobResult | undefined },
-  ): Promise<void>
+  release(lease: ClusterLease, end?: Release & { readonly revocation?: string }): Promise<void>
   /** Extends the lease, and returns it with its new expiry. `isRepeat` is true if an earlier request had made this extension. */
   extend(
     lease: ClusterLease,
@@ -61,15 +64,20 @@ interface LeaseWritesDeps {
   readonly onStatusPruned?: ((error: StatusPrunedError) => void) | undefined
 }
 
+const BOUND_MEANWHILE =
+  'Nothing was released, because the cluster may be in use by now. To destroy it, release the lease again'
+
 /** Returns the status fields to set, or undefined to leave the lease unchanged. */
 type Change = (lease: ClusterLease) => Partial<LeaseStatus> | undefined
 
 export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
   const { clock } = deps
   return {
-    async release(lease, { revocation, job } = {}) {
+    async release(lease, { revocation, job, ifPhase } = {}) {
       await change(deps, lease, (now) => {
         if (isOver(now)) return undefined
+        if (ifPhase !== undefined && phaseOf(now) !== ifPhase)
+          throw new ApiError('lease_changed', { detail: BOUND_MEANWHILE })
         return revocation === undefined
           ? withJob(now, releasedStatus(now, clock.now()), job)
           : endedStatus(now, 'Released', { reason: Reason.Revoked, message: revocation }, clock.now())

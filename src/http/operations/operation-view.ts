@@ -10,13 +10,15 @@ import { withoutForecast } from '../../core/nodes/gaps/report-gaps.ts'
 import { isUnfinished } from '../../core/nodes/run/operation-status.ts'
 import { hasEnded, isRefused, reasonOf, remedySubjectOf } from '../../core/nodes/state/operation.ts'
 import type { OperationView } from './operation-schema.ts'
+import { presentStatus } from './present-outcome.ts'
 
 /**
  * Returns the API's view of an operation. `now` is in epoch milliseconds. Without `cluster`, the remedy assumes that no
- * later operation has run on the cluster.
+ * later operation has run on the cluster, and the texts are as they were stored.
  */
 export function operationView(operation: NodeOperation, now: number, cluster?: ManagedCluster): OperationView {
-  const { metadata, spec, status = {} } = operation
+  const { metadata, spec } = operation
+  const status = presentStatus(operation, cluster)
   const ended = hasEnded(operation)
   return omitUndefined({
     name: metadata.name,

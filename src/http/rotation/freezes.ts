@@ -2,7 +2,7 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import { CONFIG_MAPS } from '../../api/builtin/core.ts'
-import { choice, object, optional } from '../../api/field.ts'
+import { choice, object, optional, text } from '../../api/field.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import {
@@ -25,6 +25,11 @@ import { FreezeView } from './rotation-view.ts'
 export const UnfreezeQuery = Type.Object({
   all: optional(
     choice(['true', 'false'], 'Also lift the freezes of other requesters, and those that were created as ConfigMaps.'),
+  ),
+  shown: optional(
+    text(
+      'The freezes that you have seen, as `NAME@SINCE` with commas between them. If the request would lift another one, it is refused.',
+    ),
   ),
 })
 export type UnfreezeQuery = Static<typeof UnfreezeQuery>
@@ -54,7 +59,7 @@ export async function unfreeze(
   client: KubeClient,
   cluster: ManagedCluster,
   caller: Principal,
-  { all }: UnfreezeQuery,
+  { all, shown }: UnfreezeQuery,
 ): Promise<Static<typeof UnfrozenView>> {
   const { freeze: byPolicy } = cluster.spec.policy
   if (byPolicy !== undefined) {
@@ -63,8 +68,14 @@ export async function unfreeze(
   }
   const triggers = await listTriggers(client, cluster)
   const objects = all === 'true' ? freezeObjects(cluster, triggers) : ownFreezes(cluster, triggers, caller.identity)
+  const lifted = freezesFor(cluster, objects)
+  const unseen = lifted.filter(({ name, since }) => shown?.split(',').includes(`${name}@${since}`) === false)
+  if (unseen.length > 0) {
+    const detail = `No freeze was lifted, because you have not seen this one: ${unseen[0]?.reason}. To lift it too, unfreeze the cluster again`
+    throw new ApiError('freezes_changed', { detail, field: 'shown' })
+  }
   for (const object of objects) await deleteExact(client, CONFIG_MAPS, refOf(object), object.metadata.uid)
-  return { ...(await viewWithFreezes(client, cluster, caller)), lifted: freezesFor(cluster, objects) }
+  return { ...(await viewWithFreezes(client, cluster, caller)), lifted }
 }
 
 /**

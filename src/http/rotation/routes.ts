@@ -73,6 +73,7 @@ const UNFREEZE_SCHEMA = clusterRoute('unfreezeCluster', {
     'cluster_forbidden',
     'request_timeout',
     'frozen_by_policy',
+    'freezes_changed',
     'body_too_large',
     'unsupported_media_type',
     'invalid_request',

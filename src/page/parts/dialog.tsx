@@ -4,6 +4,7 @@ import { signal } from '@preact/signals'
 import { type ComponentChildren, Fragment, type RefObject } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
+import { RequestError } from '../request.ts'
 import { Notice } from './layout.tsx'
 import { Prose } from './prose.tsx'
 import { announce, announceFailure } from './toast.tsx'
@@ -76,12 +77,16 @@ function withLabels(message: string, dialog: HTMLDialogElement | null): string {
   }, message)
 }
 
+/** The refusals which mean that the dialog's text is no longer true. The user has to open it again to see the new one. */
+const STALE_REASONS = ['lease_changed', 'freezes_changed']
+
 function useSubmit({ title, onSubmit, onEdit }: DialogProps, dialog: RefObject<HTMLDialogElement | null>) {
-  const [state, setState] = useState<{ isBusy?: boolean; problem?: string }>({})
+  const [state, setState] = useState<{ isBusy?: boolean; isStale?: boolean; problem?: string }>({})
   const key = useRef(newKey())
   const isOpen = () => dialog.current?.open === true
   const fail = (error: unknown): void => {
-    if (isOpen()) setState({ problem: withLabels(errorMessage(error), dialog.current) })
+    const isStale = error instanceof RequestError && STALE_REASONS.includes(error.reason ?? '')
+    if (isOpen()) setState({ isStale, problem: withLabels(errorMessage(error), dialog.current) })
     else announceFailure(`${title.replace(/\?$/, '')}: ${errorMessage(error)}`)
   }
   const submit = async (form: HTMLFormElement): Promise<void> => {
@@ -115,7 +120,7 @@ function ignoreSecondClick(event: MouseEvent): void {
 export function Dialog(props: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const close = () => dialog.current?.close()
-  const { isBusy, problem, handlers } = useSubmit(props, dialog)
+  const { isBusy, isStale, problem, handlers } = useSubmit(props, dialog)
   useLayoutEffect(() => dialog.current?.showModal(), [])
   const [opening] = useState(opened.peek())
   // The browser fires `close` asynchronously. A click may have opened the next dialog by then, and that one must stay open.
@@ -128,7 +133,7 @@ export function Dialog(props: DialogProps) {
     <dialog ref={dialog} class={props.wide ? 'wide' : undefined} aria-labelledby="dialog-title" onClose={onClose}>
       <form {...handlers}>
         <h2 id="dialog-title">{props.title}</h2>
-        {props.children}
+        {!isStale && props.children}
         <div class="tools">
           <div role="alert">
             {problem && (
@@ -143,7 +148,7 @@ export function Dialog(props: DialogProps) {
           <button
             type="submit"
             class={props.danger ? 'danger' : 'primary'}
-            disabled={props.disabled}
+            disabled={props.disabled || isStale}
             aria-busy={isBusy}
             onClick={ignoreSecondClick}
           >

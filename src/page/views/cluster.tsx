@@ -40,7 +40,7 @@ export function Cluster({ name }: { name: string }) {
     ...running.flatMap((operation) => operation.nodes),
   ]
   return (
-    <View title={name} {...headingOf(cluster, running)} tools={<Tools cluster={cluster} canResume={canResume} />}>
+    <View title={name} {...headingOf(cluster, own)} tools={<Tools cluster={cluster} canResume={canResume} />}>
       <ClusterNotices cluster={cluster} shown={stopped ?? running.find(({ phase }) => phase === 'Frozen')} />
       {stopped && <Operation operation={stopped} cluster={cluster} />}
       {running.map((operation) => (

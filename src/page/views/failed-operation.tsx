@@ -1,8 +1,9 @@
 /** Shows an operation that has failed, was cancelled or is frozen: why it stopped, and how to continue or go back. */
 
 import type { ComponentChildren } from 'preact'
-import { withoutCodes } from '../../api/causes.ts'
+import { DOWN, withoutCodes } from '../../api/causes.ts'
 import { remedyOf } from '../../api/remedy.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
 import type { Item } from '../live.ts'
 import { Action, type Submission } from '../parts/dialog.tsx'
@@ -11,7 +12,7 @@ import { canStart, type Plan, PlanPreview } from '../parts/plan.tsx'
 import { PreviewDialog } from '../parts/preview-dialog.tsx'
 import { Prose, Sentence } from '../parts/prose.tsx'
 import { call } from '../session.ts'
-import { describeFreeze } from './freeze.tsx'
+import { describeFreeze, unfreeze } from './freeze.tsx'
 
 type ClusterItem = Item<'clusters'>
 type OperationItem = Item<'operations'>
@@ -67,12 +68,11 @@ export function Trouble({ operation, cluster }: Props) {
   const next = nextStep(operation, cluster)
   // The result's cause leaves out the outages, which stand beside this notice.
   const cause = (phase === 'Frozen' && describeFreeze(cluster)) || withoutCodes(result?.cause ?? message)
+  const alarms = (result?.headline?.split('. ') ?? []).filter((one) => !one.startsWith(DOWN) && !cause.includes(one))
   return (
     <Notice tone={phase === 'Failed' ? 'bad' : 'warn'}>
       <p>
-        <Sentence
-          text={result?.headline && !cause.startsWith(result.headline) ? `${result.headline}. ${cause}` : cause}
-        />
+        <Sentence text={[...alarms, cause].join('. ')} />
       </p>
       {next && (
         <p>
@@ -89,7 +89,7 @@ export function Recovery({ operation, cluster }: Props) {
   const GoBack = former?.some(({ image }) => image) ? RotateBackDialog : GoBackDialog
   return (
     <>
-      {former && <Action label={GO_BACK} dialog={<GoBack operation={operation} former={former} />} />}
+      {former && <Action label={GO_BACK} dialog={<GoBack operation={operation} cluster={cluster} former={former} />} />}
       {mayResume(cluster, operation) && (
         <Action label="Resume" primary dialog={<ResumeDialog operation={operation} />} />
       )}
@@ -143,8 +143,7 @@ const ResumeDialog = ({ operation }: { operation: OperationItem }) => (
   </PlannedRollout>
 )
 
-interface GoBackProps {
-  readonly operation: OperationItem
+interface GoBackProps extends Props {
   readonly former: FormerSettings[]
 }
 
@@ -166,14 +165,15 @@ const GoBackDialog = ({ operation: { cluster }, former }: GoBackProps) => (
 )
 
 /** A rotation has one image, so groups that had another one are left for a rotation of their own. */
-function RotateBackDialog({ operation: { cluster, phase }, former }: GoBackProps) {
+function RotateBackDialog({ operation: { cluster, phase }, cluster: shown, former }: GoBackProps) {
   const image = former.find((one) => one.image)?.image ?? ''
   const params = { name: cluster }
   const body = { image, groups: former.filter((one) => one.image === image).map(({ group }) => group) }
   const onConfirm = async ({ digest = '' }: Plan, { idempotencyKey }: Submission) => {
     const { name } = await call('rotateCluster', { params, body: { ...body, idempotencyKey, planDigest: digest } })
     // The freeze is lifted last. Otherwise the failed rotation would go on with its image.
-    const { frozen } = phase === 'Frozen' ? await call('unfreezeCluster', { params, query: { all: 'false' } }) : {}
+    const stays = (error: unknown) => ({ frozen: errorMessage(error) })
+    const { frozen } = phase === 'Frozen' ? await unfreeze(shown).catch(stays) : {}
     return frozen === undefined
       ? `${name} has started.`
       : `${name} waits, because the cluster is still frozen: ${frozen}`

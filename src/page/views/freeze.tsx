@@ -40,12 +40,16 @@ function FreezeDialog({ cluster: { name } }: { cluster: ClusterItem }) {
   )
 }
 
-function UnfreezeDialog({ cluster: { name, freezes = [] } }: { cluster: ClusterItem }) {
+/** Unfreezes the cluster. The server refuses to lift a freeze that was set after the page got this item. */
+export const unfreeze = ({ name, freezes = [] }: ClusterItem, all = false) =>
+  call('unfreezeCluster', {
+    params: { name },
+    query: { all: all ? 'true' : 'false', shown: freezes.map((one) => `${one.name}@${one.since}`).join() },
+  })
+
+function UnfreezeDialog({ cluster, cluster: { name, freezes = [] } }: { cluster: ClusterItem }) {
   const onSubmit = async ({ field }: Submission) => {
-    const { frozen } = await call('unfreezeCluster', {
-      params: { name },
-      query: { all: field('all') ? 'true' : 'false' },
-    })
+    const { frozen } = await unfreeze(cluster, field('all') !== undefined)
     if (frozen !== undefined) throw new Error(`The cluster is still frozen by somebody else: ${frozen}`)
     return `You unfroze ${name}.`
   }

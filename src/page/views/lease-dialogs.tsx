@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
 import { call } from '../session.ts'
@@ -77,10 +78,11 @@ export function ExtendDialog({ lease }: { lease: Lease }) {
 }
 
 export function ReleaseDialog({ lease }: { lease: Lease }) {
+  const isQueued = lease.phase === 'Pending'
   const onSubmit = async ({ field }: Submission) => {
-    const reason = field('reason')
     const params = { id: lease.name }
-    await call('releaseLease', { params, query: reason === undefined ? {} : { reason } })
+    const query = omitUndefined({ reason: field('reason'), if_phase: isQueued ? ('Pending' as const) : undefined })
+    await call('releaseLease', { params, query })
     // Releasing an ended lease is no error, so only its phase shows that it expired first. A deleted lease has none.
     const after = await call('getLease', { params }).catch(() => undefined)
     return after?.phase === 'Expired' ? `${nameOf(lease)} had already expired.` : `You released ${nameOf(lease)}.`
@@ -88,7 +90,7 @@ export function ReleaseDialog({ lease }: { lease: Lease }) {
   return (
     <Dialog title={`Release ${nameOf(lease)}?`} confirm="Release" danger onSubmit={onSubmit}>
       <p>
-        {lease.phase === 'Pending'
+        {isQueued
           ? 'The request leaves the queue.'
           : 'The cluster is destroyed with everything in it. This cannot be undone.'}
       </p>

@@ -14,9 +14,8 @@ const LOSSES: Readonly<Record<Gap['loses'], string>> = {
   LoadBalancer: ' (no pod in its load balancer)',
 }
 
-/** Returns true while the operation runs and a workload is down. An ended operation does not know what is down now. */
-export const hasOutage = ({ gaps, ended }: OperationItem): boolean =>
-  !ended && gaps?.items?.some(({ ongoing }) => ongoing) === true
+/** Returns true while a workload is down. The operator follows an outage beyond the end of its operation. */
+export const hasOutage = ({ gaps }: OperationItem): boolean => gaps?.items?.some(({ ongoing }) => ongoing) === true
 
 const byName = (gaps: readonly Gap[]) =>
   [...Map.groupBy(gaps, ({ name, loses }) => name + LOSSES[loses])].map(([name, own]) => ({
@@ -30,24 +29,18 @@ export function Outages({ operation }: { operation: OperationItem }) {
   // A Service that went down with its workload would only repeat that outage.
   const gaps = items.filter(({ workload, since }) => !items.some((one) => one.name === workload && one.since === since))
   const { down = [], over = [] } = Object.groupBy(gaps, ({ ongoing }) => (ongoing ? 'down' : 'over'))
-  // The notice of a failure begins with what is still down.
-  const isInHeadline = operation.phase === 'Failed' && operation.result?.headline !== undefined
   const allClear = gaps.length === 0 && operation.progress !== undefined ? outageText(operation) : undefined
   return (
     <>
-      {down.length > 0 && !isInHeadline && (
+      {down.length > 0 && (
         <Notice tone="bad">
           <List class="remarks" items={byName(down)} first={5}>
-            {({ name, since }) =>
-              operation.ended ? (
-                <Prose text={`Still down when the operation ended: ${name}`} />
-              ) : (
-                <strong>
-                  <Prose text={`Down: ${name}, for `} />
-                  <Elapsed at={since} />
-                </strong>
-              )
-            }
+            {({ name, since }) => (
+              <strong>
+                <Prose text={`Down: ${name}, for `} />
+                <Elapsed at={since} />
+              </strong>
+            )}
           </List>
         </Notice>
       )}

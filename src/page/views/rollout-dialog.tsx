@@ -69,13 +69,15 @@ function unlessPlanChanged(error: unknown): undefined {
   if (!isPreviewStale(error)) throw error
 }
 
-const factsOf = ({ batches }: Plan, groups: Cluster['groups']): string[] => [
+const factsOf = ({ batches, gaps = [], forcesDrainAfter }: Plan, groups: Cluster['groups']): string[] => [
   ...groups.flatMap(({ name, settings, maxUnavailable }) =>
     Object.entries({ ...settings, maxUnavailable }).flatMap(([key, value]) =>
       value === undefined ? [] : `${key} of ${name} is ${JSON.stringify(value)}`,
     ),
   ),
   ...batches.flatMap(({ nodes }) => nodes.map(({ name }) => `${name} is rolled`)),
+  ...new Set(gaps.map(({ workload }) => `${workload} goes down`)),
+  ...(forcesDrainAfter ? [`drains are forced after ${forcesDrainAfter}`] : []),
 ]
 
 function differences(before: readonly string[], after: readonly string[]): string {

@@ -12,6 +12,7 @@ import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/ann
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { launchBrowser, openTab, type Tab } from '../../support/harness/browser.ts'
 import { DEMO, MACHINES, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
+import { lookAt } from '../../support/harness/page-look.ts'
 import { type PageStage, startPageStage } from '../../support/harness/page-stage.ts'
 import { needs } from '../../support/needs.ts'
 import { ROOT, until } from '../../support/run.ts'
@@ -21,20 +22,6 @@ const TYPO = { name: 'typo', manifest: '{apiVersion: v1, kind: Typo, metadata: {
 const params = { name: 'ci' }
 const SOLO = { name: 'solo', namespace: 'default' }
 const SOLO_LABELS = { app: 'solo' }
-
-/** Finds the names of nodes and members that the browser has spread over several lines. */
-const BROKEN_NAMES = `(() => {
-  const broken = []
-  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
-  while (walker.nextNode())
-    for (const { 0: name, index } of walker.currentNode.data.matchAll(/(worker|control|pool-ci)-\\d+/g)) {
-      const range = new Range()
-      range.setStart(walker.currentNode, index)
-      range.setEnd(walker.currentNode, index + name.length)
-      if (new Set(Array.from(range.getClientRects(), ({ top }) => top)).size > 1) broken.push(walker.currentNode.data)
-    }
-  return broken
-})()`
 
 describe.runIf(needs('chromium'))('recovery on the web page', () => {
   const cleanup = new AsyncDisposableStack()
@@ -77,20 +64,9 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
   const refuseStart = (names: string | null) => script({ [CLOUD_ANNOTATIONS.refuseStart]: names })
   const timesShown = async (text: string) =>
     (await tab.page.locator('.notice').allTextContents()).join().split(text).length - 1
+  const look = (name: string) => lookAt(tab, name)
   const hasSucceeded = () =>
     until('the last operation has succeeded', async () => (await operations())[0]?.phase === 'Succeeded', PATIENCE_MS)
-
-  /** Checks the view on a phone and on a desktop, and leaves a picture of each in .cache/pictures. */
-  async function look(name: string): Promise<void> {
-    expect(await tab.audit()).toEqual([])
-    expect(await tab.page.locator('main').textContent()).not.toContain('`')
-    for (const width of [360, 1280]) {
-      await tab.page.setViewportSize({ width, height: 844 })
-      const path = join(ROOT, '.cache', 'pictures', `${name}-${width}.png`)
-      await tab.page.screenshot({ path, fullPage: (await dialog().count()) === 0 })
-      expect(await tab.page.evaluate(BROKEN_NAMES)).toEqual([])
-    }
-  }
 
   test('keeps the progress of a failed rollout, with its node in red and the remedy of the server', async () => {
     await stage.machinesTake('50ms')

@@ -152,7 +152,8 @@ export class Outages {
     const invented = items.filter(
       (item: Stored) => item.seconds * 1000 > TOLERANCE_MS && !this.#seen.some((one) => isSame(one, item)),
     )
-    this.#seen = []
+    // The next operation has to report an outage that still lasts.
+    this.#seen = this.#seen.filter(({ until }) => until === undefined)
     return [
       ...missing.map(
         (one) =>

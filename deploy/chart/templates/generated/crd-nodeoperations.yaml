@@ -797,7 +797,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           ongoing:
-                            description: Whether the outage still lasted when Kobe last checked.
+                            description: Whether the outage still lasts. The operator keeps checking after the operation has ended.
                             type: boolean
                           nodes:
                             description: The first ten nodes that were in progress when the outage began.
@@ -866,7 +866,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           ongoing:
-                            description: Whether the outage still lasted when Kobe last checked.
+                            description: Whether the outage still lasts. The operator keeps checking after the operation has ended.
                             type: boolean
                           nodes:
                             description: The first ten nodes that were in progress when the outage began.

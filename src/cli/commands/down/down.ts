@@ -59,9 +59,7 @@ export async function runDown(options: DownOptions, context: CommandContext): Pr
   }
   // The state directory is inspected before Kobe is stopped, because `kobe up --memory` deletes its own state when it stops.
   const hasNoHost = !existsSync(dir.host) && [dir.hostKubeconfig, dir.members].some(existsSync)
-  const running = await runningProcess(dir.lockFile)
-  const atStake = await findAtStake(dir, context, { purge, hasNoHost, isRunning: running !== undefined })
-  await approve(atStake, options, context)
+  const { running, atStake } = await agreeOnLoss(options, context, hasNoHost)
   if (running !== undefined) {
     output.progress(`stopping process ${running.pid}`)
     await stop(running, dir)
@@ -71,6 +69,29 @@ export async function runDown(options: DownOptions, context: CommandContext): Pr
   output.progressDone()
   await say(running !== undefined, describe(running !== undefined, left, dir, atStake.lost.length))
   for (const note of await whatStays(dir, hasNoHost)) output.note(note)
+}
+
+/**
+ * Returns the running process and what stopping it loses, once the user has agreed to that. Kobe grants leases and starts
+ * operations while the question is open, so it is asked again if the answer did not cover everything.
+ */
+async function agreeOnLoss(options: DownOptions, context: CommandContext, hasNoHost: boolean) {
+  const dir = stateDirAt(options.stateDir)
+  let agreed: readonly string[] | undefined
+  for (;;) {
+    const running = await runningProcess(dir.lockFile)
+    const atStake = await findAtStake(dir, context, {
+      purge: options.purge,
+      hasNoHost,
+      isRunning: running !== undefined,
+    })
+    if (agreed !== undefined) {
+      if (atStake.subjects.every((one) => agreed?.includes(one))) return { running, atStake }
+      context.output.note('This has changed while you were asked.')
+    }
+    if (!(await approve(atStake, options, context))) return { running, atStake }
+    agreed = atStake.subjects
+  }
 }
 
 async function whatStays({ path }: StateDir, hasNoHost: boolean): Promise<string[]> {
@@ -85,6 +106,8 @@ interface AtStake {
   readonly hasUnknownLeases: boolean
   /** The lines of the warning that name the affected node operations and registered clusters. */
   readonly nodeLines: readonly string[]
+  /** Identifies each affected lease, operation and cluster, without the details that change all the time. */
+  readonly subjects: readonly string[]
 }
 
 async function findAtStake(
@@ -99,9 +122,16 @@ async function findAtStake(
   const isDiscarded = purge || storage === 'memory'
   const lost = (leases ?? []).filter(isDiscarded ? (lease) => !hasNoHost || lease.storage !== 'elsewhere' : isInMemory)
   const losesHost = isDiscarded && !hasNoHost
-  if (nodeWork !== undefined) return { lost, hasUnknownLeases, nodeLines: describeStop(nodeWork, losesHost) }
-  return { lost, hasUnknownLeases, nodeLines: losesHost && seeded ? [NOT_RECORDED] : [] }
+  const ofLeases = { lost, hasUnknownLeases, subjects: subjectsOf(lost, nodeWork, losesHost) }
+  if (nodeWork !== undefined) return { ...ofLeases, nodeLines: describeStop(nodeWork, losesHost) }
+  return { ...ofLeases, nodeLines: losesHost && seeded ? [NOT_RECORDED] : [] }
 }
+
+const subjectsOf = (lost: readonly HeldLease[], nodeWork: UpSettings['nodeWork'], losesHost: boolean): string[] => [
+  ...lost.map(({ id }) => `lease ${id}`),
+  ...(nodeWork?.operations ?? []).map(({ name }) => `operation ${name}`),
+  ...((losesHost && nodeWork?.clusters) || []).map((name) => `cluster ${name}`),
+]
 
 /**
  * Returns the settings of `kobe up`. If the host's API can be asked, its current leases and node operations replace
@@ -128,20 +158,22 @@ async function currentSettings(
   return { ...settings, ...current }
 }
 
-async function approve(atStake: AtStake, options: DownOptions, context: CommandContext): Promise<void> {
+/** Says what is at stake, and asks for consent on a terminal. Returns true if it has asked. */
+async function approve(atStake: AtStake, options: DownOptions, context: CommandContext): Promise<boolean> {
   const { lost, hasUnknownLeases, nodeLines } = atStake
   const cause = options.purge ? 'Deleting the state destroys' : 'Stopping Kobe discards what is in memory, and so'
   const leaseLines = lost.length > 0 ? describeLeases(lost, (count) => `${cause} the clusters of ${count}`) : []
   if (hasUnknownLeases) leaseLines.push(LEASES_UNKNOWN)
-  if (leaseLines.length + nodeLines.length === 0) return
+  if (leaseLines.length + nodeLines.length === 0) return false
   context.output.note([...leaseLines, ...nodeLines])
   if (options.isOfParent && leaseLines.length > 0)
     throw usageError(
       `this Kobe runs in a parent folder, so it was not stopped: ${options.stateDir}`,
       `to stop it, run \`kobe down --state-dir ${shellQuoted(options.stateDir)}\``,
     )
-  if (options.yes || context.ask === undefined) return
+  if (options.yes || context.ask === undefined) return false
   if (!(await confirm(context, 'Continue?'))) throw new UserError('nothing was stopped or deleted')
+  return true
 }
 
 async function stop(running: ProcessIdentity, dir: StateDir): Promise<void> {

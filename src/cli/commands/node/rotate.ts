@@ -62,12 +62,12 @@ export const rotateCommand = defineCommand({
     const forecast = announcePlan(context, plan, 'Rollout')
     // The timeout is taken from the request first, because the plan from a server of version 0.6 or earlier does not
     // say that the drain is forced.
-    await askBeforeForcing(context, input, {
-      cluster: plan.cluster,
+    const approved = await askBeforeForcing(context, input, {
+      ...plan,
       forcesDrainAfter: body.drainTimeout ?? plan.forcesDrainAfter,
     })
     return await createAndFollow(context, params.name, { ...following, forecast }, (idempotencyKey, options) =>
-      context.call('rotateCluster', { params, body: { ...body, idempotencyKey } }, options),
+      context.call('rotateCluster', { params, body: { ...body, ...approved, idempotencyKey } }, options),
     )
   },
 })

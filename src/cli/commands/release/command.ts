@@ -28,14 +28,13 @@ export const releaseCommand = defineCommand({
     const { output, signal } = context
     const api = await context.api()
     const [target] = input.args
-    const id = await findLeaseIfAny(context, target, 'active')
+    const { id, shownPhase } = (await findLeaseIfAny(context, target, 'active')) ?? {}
     if (id === undefined) {
       const text = `nothing was released: ${noLeaseText(target, 'active')}`
       return await output.result({ status: 'not_found' }, () => output.line(text))
     }
-    const status = (await releaseLease(api, id, signal, { reason: stringOption(input, 'reason') }))
-      ? 'released'
-      : 'not_found'
+    const release = { reason: stringOption(input, 'reason'), isQueued: shownPhase === 'Pending' }
+    const status = (await releaseLease(api, id, signal, release)) ? 'released' : 'not_found'
     const files = filesOf(context, api, [id])
     // "Not found" can also mean that the lease is someone else's and still in use. In that case, a kubeconfig is
     // cleaned up only if its lease is confirmed to have ended.

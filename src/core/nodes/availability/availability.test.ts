@@ -217,6 +217,14 @@ test.each([
   expect(daemonsProblem(facts, () => true)?.reason).toBe(reason)
 })
 
+test("a daemon's pod that stays Completed is named", () => {
+  const daemon = placementPod('agent', 'w1', { ownerKind: 'DaemonSet' })
+  const options = { batch: [{ name: 'w1' }], lock: { daemons: { sets: ['agent'], nodes: [{ name: 'w1' }] } } }
+  const completed = { ...daemon, status: { phase: 'Succeeded' as const } }
+  const facts = factsOf([completed], { daemonSets: [{ metadata: { uid: 'agent' } }] }, options)
+  expect(daemonsProblem(facts, () => true)?.message).toContain('default/agent has completed, and was not replaced')
+})
+
 test('a plan names a replica that the drain leaves on its node', () => {
   const labels = { 'pod-template-hash': '1', 'kobe.kunobi.ninja/drain': 'skip' }
   const facts = factsOf([pod('a', 'w1', { labels })], {}, {})

@@ -203,12 +203,22 @@ export const lostDaemons = (facts: RunFacts, concerns: (node: string) => boolean
     .filter(({ name }) => concerns(name) && !awaitsTurn(facts, name))
     .flatMap((record) => daemonsLostOn(facts, record))
 
+/** Says why the DaemonSet has no live pod on the node. A pod that has ended is named, because kubectl still shows it. */
+function describeAbsence(facts: RunFacts, { set, node }: LostDaemon): string {
+  const pod = podsOfController(facts, set.metadata.uid).find((one) => nodeNameOf(one) === node.name)
+  if (pod === undefined) return 'it has no pod there'
+  if (isDeleting(pod)) return `${podName(pod)} is terminating`
+  return `${podName(pod)} has ${pod.status?.phase === 'Failed' ? 'failed' : 'completed'}, and was not replaced`
+}
+
 export function problemOfDaemons(facts: RunFacts, lost: readonly LostDaemon[]): Problem | undefined {
   const again = facts.profile.fate === 'Returns' ? ' again' : ''
   const causes = lost.map(({ set, node }) => {
     const [pod] = podsOfDaemon(facts, { set, node })
     const why =
-      pod === undefined ? 'it has no pod there' : `${podName(pod)}: ${failureOf(pod, facts.now) ?? 'not Ready'}`
+      pod === undefined
+        ? describeAbsence(facts, { set, node })
+        : `${podName(pod)}: ${failureOf(pod, facts.now) ?? 'not Ready'}`
     return `${nameWithKind('DaemonSet', set)} is not Ready${again} on ${node.name} (${why})`
   })
   return lost.length === 0 ? undefined : { reason: NodeReason.DaemonSetsNotReady, message: someOf(causes) }

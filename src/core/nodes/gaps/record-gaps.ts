@@ -68,6 +68,12 @@ class Ledger {
     if (!this.open.has(subjectKey(gap)) && !this.stopped.has(subjectKey(gap))) list.set(subjectKey(gap), gap)
   }
 
+  /** Continues gaps that began during an earlier operation. This operation's plan had no part in foreseeing them. */
+  inherit(gaps: readonly RecordedGap[]): void {
+    for (const { seconds: _soFar, foreseen: _byAnotherPlan, ...gap } of gaps)
+      if (!this.open.has(subjectKey(gap)) && !this.stopped.has(subjectKey(gap))) this.open.set(subjectKey(gap), gap)
+  }
+
   stop(subject: Subject, at: number): void {
     this.begin(subject, at, this.#nodes, this.stopped)
   }
@@ -113,11 +119,13 @@ interface Watched {
    * so the record is complete only up to that time.
    */
   readonly heardAt?: number
+  /** The gaps that the cluster's ended operations still list as ongoing. */
+  readonly earlier?: readonly RecordedGap[]
 }
 
 /** Returns the record, brought up to date with the observed pods. */
 export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched): GapRecord {
-  const { events, history = [], heardAt = facts.now } = watched
+  const { events, history = [], heardAt = facts.now, earlier = [] } = watched
   const { scheduling } = facts.observed
   if (scheduling === undefined) return record
   const ledger = new Ledger(facts, record)
@@ -125,6 +133,8 @@ export function recordGaps(facts: RunFacts, record: GapRecord, watched: Watched)
   ledger.reviewStopped(scheduling)
   for (const backdated of backdatedGaps(facts, history)) ledger.backdate(backdated)
   endGapsThatAreOver(facts, scheduling, ledger)
+  const over = gapsThatAreOver(facts, scheduling, earlier)
+  ledger.inherit(earlier.filter((gap) => !over.has(gap)))
   const suspects = [
     ...cutOffSubjects(facts, scheduling),
     ...endangeredLoadBalancers(facts),
@@ -204,18 +214,29 @@ function cutOffSince(facts: RunFacts, { pods }: Subject): number {
 const hasEnough = (facts: RunFacts, { pods, majority = 1 }: Subject): boolean =>
   pods.filter((pod) => isEndpoint(pod) && !isCutOff(facts, nodeNameOf(pod))).length >= majority
 
-function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger): void {
-  const open = [...ledger.open.values()]
+/** Returns the gaps among `open` that are over, each with its subject, or with undefined if that was deleted or scaled to zero. */
+export function gapsThatAreOver(
+  facts: RunFacts,
+  scheduling: SchedulingFacts,
+  open: readonly RecordedGap[],
+): Map<RecordedGap, Subject | undefined> {
   const subjects = new Map(open.map((gap) => [gap, subjectOfGap(facts, scheduling, gap, open)]))
   const gone = new Set(
     open.flatMap((gap) =>
       subjects.get(gap) || gap.majority || mayBeStranded(facts, scheduling, gap.name) ? [] : gap.name,
     ),
   )
+  const over = new Map<RecordedGap, Subject | undefined>()
   for (const [gap, subject] of subjects) {
-    if (subject === undefined || gone.has(gap.workload ?? '')) ledger.end(gap, facts.now, CACHE_LAG_MS)
-    else if (hasEnough(facts, subject)) ledger.end(gap, facts.now)
+    if (subject === undefined || gone.has(gap.workload ?? '')) over.set(gap, undefined)
+    else if (hasEnough(facts, subject)) over.set(gap, subject)
   }
+  return over
+}
+
+function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger): void {
+  for (const [gap, subject] of gapsThatAreOver(facts, scheduling, [...ledger.open.values()]))
+    ledger.end(gap, facts.now, subject === undefined ? CACHE_LAG_MS : 0)
 }
 
 /**

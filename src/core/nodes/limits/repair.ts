@@ -9,14 +9,16 @@ import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster
 import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterNode } from '../model.ts'
+import type { Settings } from '../provider-facts.ts'
 import { isInLedger, notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
+import { outOfDate, settingsDrift } from '../state/out-of-date.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget } from '../state/run-facts.ts'
 
 /**
  * Returns true if the node has been NotReady for at least `repair.deadAfter`. A NotReady node is dead at once if its
- * machine is gone, the operation names it, or its image is being rolled back. In an upgrade no node counts as dead,
+ * machine is gone, the operation names it, or it is being rolled back. In an upgrade no node counts as dead,
  * because an upgrade needs every node.
  */
 export function isDead(facts: RunFacts, member: ClusterNode): boolean {
@@ -34,8 +36,31 @@ export function isNamed({ observed }: RunFacts, { name, machine }: ClusterNode):
   return nodes.some((one) => one === name || one === machine?.name || one === machine?.id)
 }
 
-/** Returns true if the node has the image of the last rotation, and this rotation returns it to the previous image. */
+/** Returns the settings that the group had before an unfinished change, if this rollout returns it to them in place. */
+export function settingsReturnedTo(facts: RunFacts, group: string): Settings | undefined {
+  const { profile, observed, wanted } = facts
+  if (profile.fate !== 'Returns' || profile.recordsRestarts || profile.changesVersion) return undefined
+  const {
+    group: _name,
+    image,
+    ...former
+  } = observed.cluster.status?.formerSettings?.find((one) => one.group === group) ?? {}
+  const isRecorded = image === undefined && Object.keys(former).length > 0
+  return isRecorded && settingsDrift(former, wanted.get(group) ?? {}).length === 0 ? former : undefined
+}
+
+/** Returns true if the node has the settings of an unfinished change, and needs nothing but to get its former ones back. */
+function returnsToFormerSettings(facts: RunFacts, { group, machine }: ClusterNode): boolean {
+  const former = settingsReturnedTo(facts, group)
+  if (former === undefined || machine === undefined) return false
+  const wanted = facts.wanted.get(group) ?? {}
+  const restored = { ...machine, settings: { ...machine.settings, ...former } }
+  return outOfDate(machine, wanted).length > 0 && outOfDate(restored, wanted).length === 0
+}
+
+/** Returns true if the node has the image or settings of the last change, and this operation returns it to the previous ones. */
 export function isRolledBack(facts: RunFacts, member: ClusterNode): boolean {
+  if (returnsToFormerSettings(facts, member)) return true
   const change = facts.observed.cluster.status?.imageChanges?.find(({ group }) => group === member.group)
   if (change === undefined || change.to !== member.machine?.settings.image) return false
   return change.from === replacementTarget(facts, member).settings.image
@@ -97,10 +122,11 @@ export const hasDisrupted = ({ lock: { batches = 0, repairs = 0 } }: RunFacts): 
 export const hasDisruptedService = (facts: RunFacts): boolean =>
   hasDisrupted(facts) || (facts.profile.driver === 'CommandLine' && Boolean(facts.lock.done))
 
-/** Returns true if the operation has only repaired dead nodes, or returns a group to its previous image. */
+/** Returns true if the operation has only repaired dead nodes, or returns a group to its previous image or settings. */
 export function isUndoing(facts: RunFacts): boolean {
   const { imageChanges = [] } = facts.observed.cluster.status ?? {}
   const isRollback =
     facts.profile.launchesMachines && imageChanges.some(({ group, from }) => facts.wanted.get(group)?.image === from)
-  return isRollback || (facts.lock.repairs !== undefined && !hasDisrupted(facts))
+  const isReturn = [...facts.wanted.keys()].some((group) => settingsReturnedTo(facts, group) !== undefined)
+  return isRollback || isReturn || (facts.lock.repairs !== undefined && !hasDisrupted(facts))
 }

@@ -4,9 +4,11 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
+import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
 import { ownerName } from '../../drain/pod.ts'
 import type { Note } from '../../plan.ts'
 import { replacementProblem } from '../batches/replacements.ts'
+import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { jobCheckNotes } from '../limits/foreseen-health.ts'
 import { labelsAtRisk } from '../limits/successor-labels.ts'
 import type { ClusterNode, ManagedClusterObserved } from '../model.ts'
@@ -20,9 +22,15 @@ import { describeLedger } from '../state/ledger.ts'
 import { describeUnreported, largerDisk, settingsDrift } from '../state/out-of-date.ts'
 import { overrideNotes } from '../state/overrides.ts'
 import { named } from '../state/problem.ts'
-import { isRunning, isStopped, type RunFacts, wantedOf } from '../state/run-facts.ts'
+import { isRunning, isStopped, nodeTimeoutMs, type RunFacts, wantedOf } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../state/step.ts'
-import { nodeTimeoutOf } from '../state/timeouts.ts'
+import {
+  describeNodeTimeout,
+  drainTimeoutOf,
+  drainTimeoutSetting,
+  nodeTimeoutOf,
+  nodeTimeoutSetting,
+} from '../state/timeouts.ts'
 import { skippedMinorNotes } from '../upgrade/skipped-minors.ts'
 
 export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, batches: readonly PlannedBatch[]): Note[] {
@@ -41,6 +49,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...inheritanceNotes(facts, planned),
     ...needNotes(facts, planned),
     ...jobCheckNotes(observed.cluster),
+    ...(batches.length === 0 ? [] : cappedDrainNotes(facts)),
     ...(batches.length === 0 ? [] : hooksOf(facts)).map(({ name, when }) =>
       note(
         NodeReason.RunningHook,
@@ -76,6 +85,17 @@ function endNotes(facts: RunFacts): Note[] {
   return [...new Set(problems.map(({ message }) => message))].map((what) =>
     note(NodeReason.PreflightFailed, `before the end: ${what}`, 'Warning'),
   )
+}
+
+/** Warns if the user has chosen a drain timeout that is never reached, because the node's whole turn times out first. */
+function cappedDrainNotes(facts: RunFacts): Note[] {
+  const { spec, observed } = facts
+  const { timeoutMs } = drainPolicyOf(observed)
+  // The timeout of a forced drain that comes with the request is added to the node's.
+  const isChosen = timeoutMs !== DEFAULT_DRAIN_POLICY.timeoutMs && observed.operation.spec.drainTimeout === undefined
+  if (!isChosen || timeoutMs <= nodeTimeoutMs(facts)) return []
+  const message = `a drain ends after ${describeNodeTimeout(spec)}, and not after ${drainTimeoutOf(spec)} (${drainTimeoutSetting(spec)}): raise ${nodeTimeoutSetting(spec)} too, because it limits a node's whole turn`
+  return [note(NodeReason.NodeTimeout, message, 'Warning')]
 }
 
 function controlPlaneNotes({ observed }: RunFacts): Note[] {

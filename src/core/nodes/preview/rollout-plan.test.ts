@@ -388,3 +388,14 @@ describe('the preview matches the run', { timeout: 120_000 }, () => {
     }
   })
 })
+
+it.each([
+  [
+    '30m',
+    [expect.stringContaining('a drain ends after 30m (spec.nodeTimeout), and not after 25h (spec.drain.timeout)')],
+  ],
+  ['26h', []],
+])('warns if a node timeout of %s cuts the chosen drain timeout short', (nodeTimeout, expected) => {
+  const { notes } = plan([...doneControl, ...named(['w1', 'w2'])], {}, { nodeTimeout, drain: { timeout: '25h' } })
+  expect(notes.filter(({ reason }) => reason === 'NodeTimeout').map(({ message }) => message)).toEqual(expected)
+})

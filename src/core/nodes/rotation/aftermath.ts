@@ -1,12 +1,15 @@
 /**
  * Removes the traces of a failed operation once the affected workload or node has recovered. The traces are records of
- * unhealthy workloads (`status.damage`), exclusions from load balancers, and the annotation of suspect nodes. The check
- * runs on each reconcile, so that even a brief recovery counts.
+ * unhealthy workloads (`status.damage`), ongoing gaps, exclusions from load balancers, and the annotation of suspect
+ * nodes. The check runs on each reconcile, so that even a brief recovery counts.
  */
 
 import type { Damage } from '../../../api/v1alpha1/inherited-status.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
+import type { GapRecord } from '../../../api/v1alpha1/operation-result.ts'
 import { remainingDamage } from '../availability/records/damage.ts'
+import { lastingGaps, withClosedGaps } from '../gaps/lasting-gaps.ts'
 import type { ManagedClusterObserved, NodeFacts, NodesObserved } from '../model.ts'
 import {
   AUTOSCALER_GUARDS,
@@ -22,7 +25,8 @@ import { bounded } from '../state/stored-lists.ts'
 import { forgetUncordoned } from '../state/suspect.ts'
 
 /** Returns true if `planAftermath` has anything to check. The caller asks first, because that check needs the cluster's pods. */
-export const hasAftermath = ({ cluster, members }: ManagedClusterObserved): boolean =>
+export const hasAftermath = ({ cluster, members, operations }: ManagedClusterObserved): boolean =>
+  operations.some((operation) => lastingGaps(operation).length > 0) ||
   (lockOf(cluster) === undefined && cluster.status?.damage !== undefined) ||
   members.some(({ node }) => mayReturnToLoadBalancers(node) || node?.suspect === 'UncordonedByHand')
 
@@ -37,6 +41,19 @@ interface Aftermath {
   readonly damage: Damage[] | undefined
   /** The writes that return nodes to the load balancers, or remove the suspect annotation from nodes that somebody has uncordoned. */
   readonly writes: readonly NodeWrite[]
+}
+
+/** Returns the new records of the ended operations whose workloads have come back. */
+export function planGapRecords(
+  observed: Omit<NodesObserved, 'operation'>,
+  operations: readonly NodeOperation[],
+  now: number,
+): { readonly operation: NodeOperation; readonly gaps: GapRecord }[] {
+  const facts = dryRun(observed, { type: 'Rollout' }, now)
+  return operations.flatMap((operation) => {
+    const gaps = withClosedGaps(facts, operation)
+    return gaps === undefined ? [] : { operation, gaps }
+  })
 }
 
 export function planAftermath(observed: Omit<NodesObserved, 'operation'>, now: number): Aftermath {

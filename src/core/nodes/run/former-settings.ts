@@ -6,6 +6,7 @@
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { type FormerSettings, MAX_LISTED } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { settingsReturnedTo } from '../limits/repair.ts'
 import type { MachineFacts, Settings } from '../provider-facts.ts'
 import { sameSet, settingsDrift } from '../state/out-of-date.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -61,11 +62,17 @@ function formerOfGroups({ observed, spec, profile, byGroup }: RunFacts): FormerS
 
 const changesSettings = ({ profile }: RunFacts): boolean => profile.rollsGroups && !profile.changesVersion
 
-/** Returns the `status.formerSettings` to store with a batch that begins. */
-export const formerSettingsToStore = (facts: RunFacts): FormerSettings[] | undefined =>
-  changesSettings(facts) && !facts.profile.recordsRestarts
-    ? bounded(formerOfGroups(facts), MAX_LISTED)
-    : facts.observed.cluster.status?.formerSettings
+/**
+ * Returns the `status.formerSettings` to store with a batch that begins. A group that goes back keeps its entry, by which
+ * the later batches are recognized as a rollback.
+ */
+export function formerSettingsToStore(facts: RunFacts): FormerSettings[] | undefined {
+  const stored = facts.observed.cluster.status?.formerSettings
+  if (!changesSettings(facts) || facts.profile.recordsRestarts) return stored
+  const goesBack = ({ group }: FormerSettings): boolean => settingsReturnedTo(facts, group) !== undefined
+  const others = formerOfGroups(facts).filter((one) => !goesBack(one))
+  return bounded([...(stored ?? []).filter(goesBack), ...others], MAX_LISTED)
+}
 
 /** Returns the `status.formerSettings` to keep when an operation ends. After a success there is nothing to go back from. */
 export const formerSettingsAfter = ({ observed }: RunFacts, { phase }: Outcome): FormerSettings[] | undefined =>

@@ -22,6 +22,7 @@ import { queuedNodes, workOf } from '../batches/pick-batch.ts'
 import { finalGaps } from '../gaps/report-gaps.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { stateOf } from '../state/held-cluster.ts'
+import { isFailedReplacement, isLaunchedSince, predecessorOf, replacementRecordOf } from '../state/ledger.ts'
 import { isStaying } from '../state/node-progress.ts'
 import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
@@ -132,6 +133,21 @@ function nodesOf(before: OperationNode[], present: NonNullable<Step['nodes']>, n
   })
 }
 
+/**
+ * Counts the old nodes that this operation has removed, and whose replacement has failed. They are not done, because
+ * that replacement is still to be replaced, or is being replaced now.
+ */
+function countUnreplaced({ observed, profile, lock, entries }: RunFacts): number {
+  if (!profile.launchesMachines) return 0
+  const failed = observed.members.filter((member) => {
+    const record = replacementRecordOf(observed, member)
+    const isOrphan = record !== undefined && predecessorOf(observed, record) === undefined
+    return isOrphan && isFailedReplacement(observed, member) && isLaunchedSince(member, lock.startedAt)
+  })
+  const retried = (observed.cluster.status?.replacements ?? []).filter(({ replaces }) => entries.get(replaces)?.surplus)
+  return new Set([...failed.map(({ name }) => name), ...retried.map(({ replaces }) => replaces)]).size
+}
+
 function countsOf(facts: RunFacts): OperationCounts {
   if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
   const work = workOf(facts)
@@ -147,12 +163,16 @@ function countsOf(facts: RunFacts): OperationCounts {
   const inFlight = open.filter((entry) => !isStaying(entry)).length
   const failed = failures.length + blamed.length + fallen
   const waiting = queuedNodes(work).filter(
-    ({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name),
+    (member) =>
+      !facts.entries.has(member.name) &&
+      !facts.lock.suspicion?.nodes.includes(member.name) &&
+      // A replacement and its predecessor in the batch count as one node.
+      !facts.entries.has(replacementRecordOf(facts.observed, member)?.replaces ?? ''),
   ).length
   // Blamed nodes that were counted as done are subtracted again. In a command-line run that applies to all of them,
   // because its count includes the nodes from before a resume.
   const done =
-    (facts.lock.done ?? 0) -
+    Math.max(0, (facts.lock.done ?? 0) - countUnreplaced(facts)) -
     fallen -
     blamed.filter((name) => facts.profile.driver === 'CommandLine' || facts.lock.changed?.includes(name)).length
   const outOfDate = waiting + open.length

@@ -126,6 +126,8 @@ function causeOf(facts: RunFacts, outcome: Outcome): string {
   return fitStatus(details(facts, outcome, isComplete ? otherInterruptions(facts) : describeInterruptions(facts)))
 }
 
+export const NOT_RECOVERED = 'Not recovered yet, which holds the next operation'
+
 function details(facts: RunFacts, outcome: Outcome, interruptions: readonly string[]): string {
   const error = lastError(facts, outcome)
   const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)?.map(({ name }) => name)) || []
@@ -139,7 +141,7 @@ function details(facts: RunFacts, outcome: Outcome, interruptions: readonly stri
     ...neverTried(facts, outcome),
     ...sameChange(facts),
     ...describeClosedSpares(facts),
-    ...list('Not recovered yet, which holds the next operation', short),
+    ...list(NOT_RECOVERED, short),
     ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
     ...list('Deleted during the rollout', facts.lock.gone ?? []),
   ]

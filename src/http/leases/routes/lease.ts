@@ -27,6 +27,7 @@ import { durationField, extensionMs, idempotencyKeyOf, keyHash } from '../lease-
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { waitingOf } from '../lease-view.ts'
+import type { Release } from '../lease-writes.ts'
 import { leaseFor, requireRight } from '../require-right.ts'
 
 export const LeaseParams = Type.Object({ id: text('Id of the lease, or the alias of one of your active leases.') })
@@ -43,6 +44,12 @@ const Job = optional(
 
 const ReleaseQuery = Type.Object({
   job: Job,
+  if_phase: optional(
+    choice(
+      ['Pending'],
+      'Release the lease only while it is in the queue. If it has got a cluster, the request is refused.',
+    ),
+  ),
   reason: optional(
     text("If you end somebody else's lease, your reason in one line. The holder of the lease sees this text.", {
       maxLength: 200,
@@ -103,7 +110,7 @@ const RELEASE_SCHEMA = leaseRoute('releaseLease', {
     "Ends a Bound lease, or cancels a Pending one. Releasing an ended lease is not an error. If your AccessPolicy rule lists `view` and `release` under `leases`, you can end anybody's lease in the pools that you may use.",
   querystring: ReleaseQuery,
   response: { 204: { type: 'null', description: 'Released.' } },
-  errors: ['fork_pending', 'conflict_retryable', 'invalid_request'],
+  errors: ['fork_pending', 'lease_changed', 'conflict_retryable', 'invalid_request'],
 })
 const KeyParams = Type.Object({ key: text('The idempotency key of your request.') })
 const RELEASE_BY_KEY_SCHEMA = leaseRoute('releaseLeaseByKey', {
@@ -241,10 +248,10 @@ async function releaseOwn(
   services: LeaseServices,
   request: FastifyRequest,
   lease: ClusterLease,
-  job?: JobResult,
+  release?: Release,
 ): Promise<void> {
   if (isActive(lease)) await refuseWhileForking(services, lease)
-  await services.writes.release(lease, { job })
+  await services.writes.release(lease, release)
   if (isActive(lease)) auditCall(services, request, 'lease.release', leaseAuditFields(lease))
 }
 
@@ -252,10 +259,10 @@ async function releaseLease(services: LeaseServices, request: FastifyRequest<Rel
   const { sessions, store, writes } = services
   const principal = sessions.principalOf(request)
   const lease = await leaseFor(store, principal, 'release', request.params.id)
-  if (isOwn(lease, principal)) return await releaseOwn(services, request, lease, request.query.job)
-  const { reason } = request.query
+  const { job, reason, if_phase: ifPhase } = request.query
+  if (isOwn(lease, principal)) return await releaseOwn(services, request, lease, { job, ifPhase })
   const by = `ended by administrator ${principal.identity} (policy ${principal.policyName})`
-  await writes.release(lease, { revocation: reason ? `${by}: ${reason}` : by })
+  await writes.release(lease, { revocation: reason ? `${by}: ${reason}` : by, ifPhase })
   if (isActive(lease))
     auditCall(services, request, 'lease.revoke', { ...leaseAuditFields(lease), requester: ownerOf(lease), reason })
 }

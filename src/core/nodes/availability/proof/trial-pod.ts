@@ -16,11 +16,13 @@ import { leavingWorkloads, nodeNameOf } from '../workloads.ts'
 import { hasPodsWaitingForBatch, lacksProof, nodesAwaitingProof, pendingTrial } from './proof.ts'
 import { fitsOnTarget } from './untried.ts'
 
+const STOPPING: readonly BlockCause[] = ['Terminating', 'LongGracePeriod']
+
 /**
  * The drain states in which a pod may be the trial pod. In any other, its eviction was refused or has to wait, and the
  * whole drain would wait with it.
  */
-const UNHINDERED: ReadonlySet<BlockCause> = new Set(['NotTried', 'Terminating', 'AwaitsSuccessor'])
+const UNHINDERED: ReadonlySet<BlockCause> = new Set(['NotTried', ...STOPPING, 'AwaitsSuccessor'])
 
 function causeOf({ byName }: RunFacts, pod: TrimmedPod): BlockCause {
   const blockers = byName.get(nodeNameOf(pod))?.drain?.blockers
@@ -46,7 +48,7 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const { scheduling } = facts.observed
   const stored = facts.batch?.trial
   const pending = pendingTrial(facts)
-  const isEvicted = stored !== undefined && (pending === undefined || causeOf(facts, pending) === 'Terminating')
+  const isEvicted = stored !== undefined && (pending === undefined || STOPPING.includes(causeOf(facts, pending)))
   if (scheduling === undefined || isEvicted || !lacksProof(facts) || isForced(facts)) return stored
   const from = new Set(nodesAwaitingProof(facts).map(({ name }) => name))
   const candidates = leavingWorkloads(facts)

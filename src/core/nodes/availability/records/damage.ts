@@ -4,12 +4,14 @@
  */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
+import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import type { Damage } from '../../../../api/v1alpha1/inherited-status.ts'
 import type { Outcome } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { someOf } from '../../../../base/some-of.ts'
+import { overriddenBudgets } from '../../../drain/budgets.ts'
 import type { DaemonSet } from '../../../placement/model.ts'
 import { isRolledBack, isUndoing } from '../../limits/repair.ts'
 import { isWork } from '../../limits/work.ts'
@@ -36,12 +38,14 @@ import {
   workloadHealth,
 } from '../workload-health.ts'
 import {
+  budgetsCovering,
   findWorkload,
   isNewRevision,
   nameWithKind,
   nodeNameOf,
   UNKNOWN_REVISION,
   unreadableWorkloads,
+  workloadOfPod,
   workloadRecords,
 } from '../workloads.ts'
 
@@ -129,7 +133,7 @@ export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | und
 }
 
 /**
- * Returns true if the node is returning to settings that worked: the previous image, or a new target that other nodes
+ * Returns true if the node is returning to settings that worked: the previous ones, or a new target that other nodes
  * of its group already match.
  */
 function isReverted(facts: RunFacts, member: ClusterNode, { since }: Damage): boolean {
@@ -150,6 +154,20 @@ export const isDamaged = (facts: RunFacts, { name }: ClusterNode): boolean =>
     const workload = findWorkload(facts, uid)
     return workload === undefined || !workloadHealth(facts, workload).ready.some((pod) => nodeNameOf(pod) === name)
   })
+
+/**
+ * Returns true if the pod stays on its node while a rollback restarts that node. A budget refuses to evict unready pods
+ * as long as its workload is short, so the change that made them unready could otherwise never be taken back. The pod
+ * serves nobody, and the budget does not count it as healthy.
+ */
+export function staysThroughRollback(facts: RunFacts, pod: TrimmedPod): boolean {
+  const { damage } = facts.observed.cluster.status ?? {}
+  if (damage === undefined || facts.profile.fate !== 'Returns' || hasReadyCondition(pod)) return false
+  const member = facts.byName.get(nodeNameOf(pod))
+  if (member === undefined || !isRolledBack(facts, member)) return false
+  const isDamagedWorkload = damage.some(({ uid }) => uid === workloadOfPod(facts, pod)?.uid)
+  return isDamagedWorkload && overriddenBudgets(pod, [pod], budgetsCovering(facts, pod)).length > 0
+}
 
 function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefined {
   const remaining = damage.flatMap((one) => describeDamage(facts, one) ?? [])

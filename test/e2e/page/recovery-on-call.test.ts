@@ -1,0 +1,173 @@
+/** Uses the web page while the facts change under it, in Chromium. The tests share one Kobe and run in order. */
+
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
+import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import { launchBrowser, openTab, type Tab } from '../../support/harness/browser.ts'
+import { DEMO, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
+import { lookAt } from '../../support/harness/page-look.ts'
+import { type PageStage, startPageStage } from '../../support/harness/page-stage.ts'
+import { needs } from '../../support/needs.ts'
+import { until } from '../../support/run.ts'
+
+const PATIENT = { timeout: PATIENCE_MS }
+
+describe.runIf(needs('chromium'))('being on call with the web page', () => {
+  const cleanup = new AsyncDisposableStack()
+  let stage: PageStage
+  let tab: Tab
+
+  beforeAll(async () => {
+    stage = await startPageStage(cleanup)
+    const browser = cleanup.adopt(await launchBrowser(), (it) => it.close())
+    tab = await openTab(browser, await stage.loginLink())
+    await tab.see('No pools that you may use')
+    await stage.machinesTake('50ms')
+  })
+  afterEach(() => expect(tab.problems).toEqual([]))
+  afterAll(() => cleanup.disposeAsync())
+
+  const dialog = () => tab.page.getByRole('dialog')
+  const inDialog = (text: string | RegExp) => dialog().getByText(text).first().waitFor()
+  const look = (name: string) => lookAt(tab, name)
+  const merge = (body: object) => ({ type: 'merge', body }) as const
+  const operations = async () => (await stage.api.call('listOperations', {})).operations
+  const hasSucceeded = () =>
+    until('the last operation has succeeded', async () => (await operations())[0]?.phase === 'Succeeded', PATIENCE_MS)
+
+  const DOWN = 'Down: Deployment default/api, for'
+  const podsOfApi = async () =>
+    (await stage.client.list(PODS)).items.filter(({ metadata }) => metadata.labels?.['app'] === 'api')
+  const breakApi = async (value: 'true' | null) => {
+    const annotations = { [POD_ANNOTATIONS.neverReady]: value }
+    for (const { metadata } of await podsOfApi())
+      await stage.client.patch(PODS, metadata, merge({ metadata: { annotations } }))
+  }
+  const status = () => stage.kobe.cliOk('node', 'status', 'demo')
+  // The list of events is left out, because it is a dated record of the past.
+  const shownText = async () =>
+    (
+      await tab.page
+        .locator('main > *')
+        .filter({ hasNot: tab.page.getByRole('heading', { name: 'Events' }) })
+        .allTextContents()
+    ).join()
+
+  /** Changes one worker, breaks all pods of api, and cancels. */
+  async function cancelDuringOutage(): Promise<void> {
+    const { spec } = await stage.client.get(MANAGED_CLUSTERS, DEMO)
+    await stage.client.patch(MANAGED_CLUSTERS, DEMO, merge({ spec: { pace: { bakeTime: '1h' } } }))
+    const settings = { workers: { offering: 'large' } }
+    const selector = { names: (await podsOfApi()).map((pod) => pod.spec?.nodeName ?? '') }
+    await stage.api.call('createOperation', {
+      body: { cluster: 'demo', type: 'Rollout', settings, selector, maxUnavailable: 1 },
+    })
+    await until('a node is done', async () => (await operations())[0]?.reason === 'Baking', PATIENCE_MS)
+    await breakApi('true')
+    await tab.go('clusters/demo')
+    await tab.see(DOWN)
+    await tab.press('Cancel')
+    await tab.answer({}, 'Cancel the operation')
+    await tab.see('or choose Go back')
+    await stage.client.patch(
+      MANAGED_CLUSTERS,
+      DEMO,
+      merge({ spec: { pace: { bakeTime: spec.pace.bakeTime ?? null } } }),
+    )
+  }
+
+  test('says that a workload is down after a cancel and a resume, and then that it is back', async () => {
+    await cancelDuringOutage()
+    await tab.see(DOWN)
+    await tab.see(/^Workload down$/)
+    await tab.see('Not recovered yet, which holds the next operation')
+    await look('cancelled-while-down')
+    expect(await status()).toContain('Down: Deployment default/api')
+
+    await tab.press('Resume')
+    await tab.answer({}, 'Resume')
+    await tab.see(/^In progress$/)
+    await tab.see(DOWN)
+    await look('resumed-while-down')
+    expect(await status()).toContain('Down: Deployment default/api')
+    await tab.press('Cancel')
+    await tab.answer({}, 'Cancel the operation')
+    await tab.see('or choose Go back')
+
+    await breakApi(null)
+    await tab.see('Was down: Deployment default/api, for')
+    const present = /(?<!Was )down: Dep|Workload down|Not recovered|so far|not over/i
+    await expect.poll(shownText, PATIENT).not.toMatch(present)
+    await look('cancelled-and-back')
+    expect(await status()).toContain('Every workload that went down is back')
+    expect(await status()).not.toMatch(present)
+    await tab.press('Go back')
+    await tab.answer({}, 'Go back')
+    await hasSucceeded()
+  })
+
+  test('goes back while the workload is down, and says until the end that it is', async () => {
+    await cancelDuringOutage()
+    await tab.press('Go back')
+    await inDialog(/^1 node in/)
+    await look('go-back-while-down')
+    await tab.answer({}, 'Go back')
+    await hasSucceeded()
+    await tab.see(/^Succeeded$/)
+    await tab.see(DOWN)
+    await look('gone-back-while-down')
+    expect(await status()).toContain('Down: Deployment default/api')
+    await breakApi(null)
+    await tab.see('Was down: Deployment default/api, for')
+  })
+
+  test('lifts no freeze that its dialog has not shown', async () => {
+    await tab.press('Freeze')
+    await tab.answer({}, 'Freeze')
+    await tab.press('Unfreeze')
+    await dialog().getByLabel('Also lift the freezes of others').check()
+    const clusters = [{ names: ['*'], verbs: ['view' as const, 'rollout' as const] }]
+    const colleague = await stage.user('colleague', 'colleague', { maxConcurrentLeases: 0, clusters })
+    await until('the colleague has frozen the cluster', () =>
+      colleague.api
+        .call('freezeCluster', { params: { name: 'demo' }, body: { reason: 'an incident' } })
+        .catch(() => undefined),
+    )
+    await tab.answer({}, 'Unfreeze')
+    await inDialog('No freeze was lifted, because you have not seen this one: an incident.')
+    await tab.answer({}, 'Close')
+    await tab.see('an incident')
+    await tab.press('Unfreeze')
+    await inDialog(/requested by local-admin/i)
+    await dialog().getByLabel('Also lift the freezes of others').check()
+    await tab.answer({}, 'Unfreeze')
+    await tab.see('You unfroze demo.')
+  })
+
+  test('destroys no cluster that a queued lease has got while its dialog was open', async () => {
+    await stage.pool('single', 1, { maxClusters: 1 })
+    const lease = (alias: string) => stage.api.call('createLease', { body: { pool: 'single', alias } })
+    const phaseOf = async (id: string) => (await stage.api.call('getLease', { params: { id } })).phase
+    const first = await lease('first')
+    await until('the first lease is Bound', async () => (await phaseOf(first.id)) === 'Bound')
+    const queued = await lease('queued')
+    await tab.go('leases')
+    const release = () =>
+      tab.page.locator('li, tr', { hasText: 'queued' }).getByRole('button', { name: 'Release' }).click()
+    await release()
+    await inDialog('The request leaves the queue.')
+    await stage.api.call('releaseLease', { params: { id: first.id } })
+    await until('the queue has moved', async () => (await phaseOf(queued.id)) === 'Bound', PATIENCE_MS)
+    await tab.answer({}, 'Release')
+    await inDialog('Nothing was released, because the cluster may be in use by now.')
+    expect(await dialog().getByRole('button', { name: 'Release' }).isDisabled()).toBe(true)
+    await look('release-refused')
+    expect(await phaseOf(queued.id)).toBe('Bound')
+    await tab.answer({}, 'Close')
+    await release()
+    await inDialog('The cluster is destroyed with everything in it.')
+    await tab.answer({}, 'Release')
+    await tab.see('You released queued.')
+  })
+})

@@ -1,0 +1,88 @@
+/** Outages that outlast their operation, and the way back from them, on a virtual clock. */
+import { expect, test } from 'vitest'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { isReady, podsOfApp, type Stored } from '../../explore/clusters/api-server.ts'
+import { CLUSTER, inWorld, type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
+import { type App, restartOf } from '../../explore/clusters/scenario.ts'
+import { scripted } from '../../explore/clusters/tenants.ts'
+
+const API: App = { name: 'api', kind: 'Deployment', replicas: 5, budget: { name: 'api', spec: { minAvailable: 4 } } }
+const OF_SETTINGS = { restart: undefined }
+
+const operationOf = ({ api }: MessyWorld, attempt: number): Stored =>
+  api.get(NODE_OPERATIONS, { ...CLUSTER, name: `attempt-${attempt}` })
+
+function setOffering({ api }: MessyWorld, offering: string): void {
+  const [workers] = api.get(MANAGED_CLUSTERS, CLUSTER).spec.nodeGroups
+  api.patch(MANAGED_CLUSTERS, CLUSTER, { spec: { nodeGroups: [{ ...workers, settings: { offering } }] } })
+}
+
+function breakPods({ api }: MessyWorld, value: 'true' | null): void {
+  for (const { metadata } of podsOfApp(api, 'api'))
+    api.patch(PODS, metadata, { metadata: { annotations: scripted({ 'never-ready': value }) } })
+}
+
+/** Changes three workers. All pods of api then fail, and somebody cancels the rollout. */
+const afterBadChange = (act: (world: MessyWorld) => Promise<void>): Promise<void> =>
+  inWorld(restartOf({ apps: [API] }), async (world) => {
+    const { api, clock } = world
+    let isBroken = false
+    api.patch(MANAGED_CLUSTERS, CLUSTER, { spec: { pace: { bakeTime: '1m' } } })
+    api.listeners.push(({ object: { kind, metadata, status } }) => {
+      if (isBroken || kind !== 'NodeOperation' || status?.counts?.done !== 3) return
+      isBroken = true
+      clock.setTimer(0, () => breakPods(world, 'true'))
+      clock.setTimer(20_000, () => api.patch(NODE_OPERATIONS, metadata, { spec: { cancel: true } }))
+    })
+    setOffering(world, 'large')
+    expect(await world.operate(OF_SETTINGS)).toMatchObject({ phase: 'Cancelled' })
+    await act(world)
+  })
+
+const gapOfApi = (operation: Stored): Stored =>
+  operation.status.gaps.items.find(({ name }: Stored) => name === 'Deployment default/api')
+
+test('an outage that outlasts its operation is recorded up to its real end', () =>
+  afterBadChange(async (world) => {
+    await world.clock.advance(10 * MINUTE_MS)
+    expect(gapOfApi(operationOf(world, 1))).toMatchObject({ ongoing: true })
+    breakPods(world, null)
+    const backAt = world.clock.now()
+    await world.clock.advance(MINUTE_MS)
+    const { ongoing, since, seconds } = gapOfApi(operationOf(world, 1))
+    expect(ongoing).toBeUndefined()
+    expect(Math.abs(Date.parse(since) + seconds * 1000 - backAt)).toBeLessThan(10_000)
+  }))
+
+test('going back changes every node although the workload is down and its budget is closed', () =>
+  afterBadChange(async (world) => {
+    const before = podsOfApp(world.api, 'api').map(({ metadata }) => metadata.uid)
+    setOffering(world, 'small')
+    expect(await world.operate(OF_SETTINGS)).toMatchObject({
+      phase: 'Succeeded',
+      message: expect.stringMatching(/^Down: Deployment default\/api\. 3 nodes updated/),
+    })
+    expect(podsOfApp(world.api, 'api').map(({ metadata }) => metadata.uid)).toEqual(before)
+    expect(podsOfApp(world.api, 'api').filter(isReady)).toEqual([])
+    expect(gapOfApi(operationOf(world, 2))).toMatchObject({
+      since: gapOfApi(operationOf(world, 1)).since,
+      ongoing: true,
+    })
+  }))
+
+test('a change to a third size is no way back, and stays held', () =>
+  afterBadChange(async (world) => {
+    setOffering(world, 'medium')
+    expect(await world.operate(OF_SETTINGS)).toMatchObject({ phase: 'Failed' })
+    expect(operationOf(world, 2).status.counts.done).toBe(0)
+  }))
+
+test('a rotation without surge counts a node whose replacement fails once, and not as done', () =>
+  inWorld(restartOf({ closesNodes: { by: 'Gpus' } }, { operation: 'rotation-without-surge' }), async (world) => {
+    const totals = new Set<number>()
+    world.api.listeners.push(({ object }) => object.status?.counts && totals.add(object.status.counts.total))
+    await world.operate()
+    expect([...totals]).toEqual([5])
+    expect(operationOf(world, 1).status.counts.done).toBe(0)
+  }))
