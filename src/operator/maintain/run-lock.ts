@@ -7,6 +7,7 @@ import { RUN_OBJECT } from '../../core/maintain/record.ts'
 import { type RunRequests, requestsOf } from '../../core/maintain/requests.ts'
 import type { LeaseSighting } from '../../core/maintain/run-life.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
+import { isLoginError } from '../../kube/client/connection.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { LeaseLock } from '../../kube/election/lease-lock.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -16,6 +17,10 @@ const TERM = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000 }
 const RENEW_MS = 2_000
 const NO_ANSWER = 'the API server has not answered'
 const POLL_MS = 500
+
+const describeTrouble = (error: unknown): string =>
+  errorMessage(error) +
+  (isLoginError(error) ? '; your login may have expired, so log in again in another terminal' : '')
 
 export class RunLock {
   readonly identity: string
@@ -112,7 +117,7 @@ export class RunLock {
     const { signal } = this.#released
     while (this.lost === undefined && !signal.aborted) {
       this.#nextRenewal = this.#clock.after(RENEW_MS, signal).then(async () => {
-        if (!signal.aborted) this.trouble = await this.#renew().then(() => NO_ANSWER, errorMessage)
+        if (!signal.aborted) this.trouble = await this.#renew().then(() => NO_ANSWER, describeTrouble)
       })
       await this.#nextRenewal
     }

@@ -155,7 +155,12 @@ function kubeconfigOf(worlds: Record<string, MaintainWorld>, current: string): s
 
 /** Returns the kubectl commands in the messages of a run, each by its first words. Hooks exist only in the operator. */
 function advisedCommands(): Set<string> {
-  const sources = ['cli/commands/node/{maintain,run}/*', 'cli/host/user-cluster', 'api/causes', 'core/{maintain,nodes}/**/*']
+  const sources = [
+    'cli/commands/node/{maintain,run}/*',
+    'cli/host/user-cluster',
+    'api/causes',
+    'core/{maintain,nodes}/**/*',
+  ]
   const patterns = sources.map((source) => `src/${source}.ts`)
   const code = globSync(patterns, { cwd: ROOT })
     .filter((path) => !/(\.test|with-hooks)\.ts$/.test(path))

@@ -97,11 +97,14 @@ describe.each([false, true])('with reboots: %s', (reboots) => {
 
 describe('a Node that registers anew during its turn', () => {
   const rebuild = (cell: Cell) => async (name: string) => {
-    const { spec, status } = cell.node(name)
+    const { metadata, spec, status } = cell.node(name)
+    const annotations = Object.fromEntries(
+      Object.entries(metadata.annotations).filter(([key]) => key.startsWith('sim.')),
+    )
     await reboot(cell, name)
     cell.api.delete(NODES, { name })
     cell.api.create(NODES, {
-      metadata: { name, annotations: { 'sim.kobe.kunobi.ninja/kubelet': 'simulated' } },
+      metadata: { name, annotations, labels: {} },
       spec: { providerID: spec.providerID },
       status,
     })

@@ -173,9 +173,9 @@ export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
     const isFinal = result.phase === 'Succeeded'
     await releaseNodes(target, api.all(NODES), { record: store.record, isFinal, now: clock.now() })
     if (isFinal) await store.remove()
+    await driven(world, runner.close())
     await driven(world, lock.release())
-  }
-  await die()
+  } else await die()
   return result
 }
 

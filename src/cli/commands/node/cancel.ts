@@ -10,6 +10,9 @@ export const cancelCommand = defineCommand({
     'Nodes in progress finish first; a later rollout picks up the rest. With --wait, follows the operation until it ends',
     'and exits with 0, or with 9 if it fails. A second cancel ends the wait for a node that does not come back or join.',
     'That node stays out of service, and the next operation takes it first.',
+    '',
+    'With --context or --kubeconfig, it cancels a run of `kobe node maintain` or `retire`. If that run does not answer, the',
+    'request is stored for it and the exit code is 5. --wait exits with 0 only once none of its commands can still run.',
   ].join('\n'),
   examples: [
     ['kobe node cancel prod-1', 'the running operation of this cluster'],

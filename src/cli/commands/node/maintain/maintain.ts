@@ -18,7 +18,6 @@ import { roomOf } from '../../../../core/maintain/record.ts'
 import { RUN_RIGHTS } from '../../../../core/maintain/rights.ts'
 import { untouchableNodes, valuesOf } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
-import { systemClock as clock } from '../../../../kube/clock.ts'
 import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { type Choice, chooseNodes, plannedNodes } from '../../../../operator/maintain/choose-nodes.ts'
 import { listNodes, reopenNodes } from '../../../../operator/maintain/node-marks.ts'
@@ -54,7 +53,16 @@ import { newPart, requireReportFile } from './report-file.ts'
 import { type MaintainRequest, parseRequest, parseRetirement } from './request.ts'
 import { GRANT_RIGHTS, requirePlaceholders, requireRights } from './require-rights.ts'
 import { RunChecks } from './run-checks.ts'
-import { isText, refusal, refuseFrozen, refuseLiveRun, requireConsent, type Session, takeLock } from './session.ts'
+import {
+  isText,
+  onServerClock,
+  refusal,
+  refuseFrozen,
+  refuseLiveRun,
+  requireConsent,
+  type Session,
+  takeLock,
+} from './session.ts'
 import { questionOf, showPlan, warnWithoutPlaceholder } from './show-plan.ts'
 import { readSurroundings } from './surroundings.ts'
 import { withChangedRetried } from './way-out.ts'
@@ -83,7 +91,7 @@ export async function runRequest(
   const choice = clusterChoice(context, input)
   const cluster = connectUserCluster({ ...context, signal: closing.signal }, choice)
   const commandCluster = new CommandCluster(cluster, { ofRun: choice.files, ofCaller: defaultKubeconfigs(context) })
-  const lock = new RunLock(cluster.client, `process ${process.pid} on ${hostname()} (${randomHex(4)})`, clock)
+  const lock = new RunLock(cluster.client, `process ${process.pid} on ${hostname()} (${randomHex(4)})`, cluster.clock)
   // Ctrl-C closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   signal.addEventListener('abort', () => lock.wasAcquired || closing.abort(), { once: true })
   if (isText(context)) output.line(describeCluster(cluster))
@@ -97,7 +105,7 @@ export async function runRequest(
   }
   try {
     await requireRights(session, RUN_RIGHTS)
-    const [resolved, stored] = await findRun(session)
+    const [resolved, stored] = await findRun({ ...session, request: onServerClock(request, cluster) })
     if (request.mode === 'abort') return await abortRun(session, stored)
     // A file that cannot be written must refuse the run before a node is drained.
     if (request.command.length > 0) commandCluster.variablesFor(request.command)
@@ -121,6 +129,7 @@ const isRefusal = (error: unknown): error is UserError =>
 async function requireFreeCluster(session: Session, changesRun: boolean): Promise<void> {
   const { request, cluster, context, lock } = session
   if (changesRun) await takeLock(session)
+  const { clock } = cluster
   const presence = changesRun ? undefined : await observePresence(cluster.client, { clock, signal: context.signal })
   refuseLiveRun(presence?.live)
   if (request.mode !== 'abort') refuseFrozen((presence ?? lock).requests)
@@ -147,7 +156,8 @@ async function planAndRun(asked: CommandSession, stored: StoredRun | undefined):
   const { context, request, cluster, lock } = session
   const nodes = await listNodes(cluster.client)
   requireWorkersToSkip(session, stored, nodes)
-  const record = request.mode === 'start' ? newRecord(request, stored, nodes) : recordToResume(request, stored, nodes)
+  const { clock } = cluster
+  const record = (request.mode === 'start' ? newRecord : recordToResume)(request, stored, nodes, clock.now())
   await requirePlaceholders(session, roomOf(record.options))
   const store = new RunStore(cluster.client, lock, record, stored)
   const checks = new RunChecks(session, record.options)
@@ -219,7 +229,7 @@ async function makePlan(run: CommandSession & Pick<Run, 'runner' | 'store'>, nod
     store,
     nodes,
     ask: onlyIf && ((asked) => askOnlyIf(run, onlyIf, asked)),
-    renew: isNextNight ? () => newIdentity(request, store.record.options) : undefined,
+    renew: isNextNight ? () => newIdentity(request, store.record.options, run.cluster.clock.now()) : undefined,
     signal: context.signal,
   })
   if (choice.plan.refused === undefined) refuseEarlierSuspects(request, store.record, nodes)

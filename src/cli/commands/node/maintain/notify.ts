@@ -15,7 +15,6 @@ import { processEnv } from '../../../../config.ts'
 import { parseRoutingKey, parseWebUrl } from '../../../../controllers/notifications/send.ts'
 import { RUN_OBJECT } from '../../../../core/maintain/record.ts'
 import { hasEnded, reasonOf } from '../../../../core/nodes/state/operation.ts'
-import { systemClock as clock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { looksLikeSecret, NOT_SHOWN } from '../../../../net/shown-path.ts'
 import { type FailedReceiver, RunNotifier, type RunReceiver } from '../../../../operator/maintain/run-notifier.ts'
@@ -99,7 +98,7 @@ export async function createNotifier(
     cluster: { namespace: RUN_OBJECT.namespace, name: cluster.context, uid },
     type: request.verb === 'retire' ? 'Retirement' : 'Maintenance',
     unfreeze: `kobe node unfreeze --context ${request.given.context === undefined ? 'CONTEXT' : asTyped(cluster.context)}`,
-    clock,
+    clock: cluster.clock,
   })
 }
 
@@ -125,12 +124,12 @@ function refusedOperation({ verb }: MaintainRequest): NodeOperation {
  * event. The cause of `error` is not sent, because it may quote the output of the user's commands.
  */
 export async function notifyOfEnd(
-  { context, request, notifier }: Session,
+  { context, request, cluster, notifier }: Session,
   started: NodeOperation | undefined,
   error: UserError | undefined,
 ): Promise<FailedReceiver[]> {
   const operation = started ?? refusedOperation(request)
-  const time = formatTimestamp(clock.now())
+  const time = formatTimestamp(cluster.clock.now())
   const isOver = hasEnded(operation)
   const message = (isOver ? operation.status?.message : error?.message) ?? ''
   const reason = (isOver && reasonOf(operation)) || (started ? NodeReason.Cancelled : NodeReason.PreflightFailed)

@@ -145,7 +145,11 @@ export function newRecord(
   const { verb, options, selection } = request
   refuseUnfinished(stored)
   const record = omitUndefined<RunRecord>({
-    ...newIdentity(request, { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) }, now),
+    ...newIdentity(
+      request,
+      { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) },
+      now,
+    ),
     selection,
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
     commands: acceptedSuspects(request, nodes, now),

@@ -118,7 +118,8 @@ export const freezeRun = (context: CommandContext, input: CommandInput): Promise
       const pausing = run === undefined ? 'No run is working' : `${run} pauses after the nodes in progress`
       output.line(`Runs are frozen in ${cluster.context}. ${pausing}, and none starts or resumes.`)
       for (const other of others) output.line(`This also holds: ${describeFreeze(other)}`)
-      if (others.length > 0) output.line(`To lift only yours, run \`${lineFor(input, 'unfreeze', '--id', freeze.id)}\`.`)
+      if (others.length > 0)
+        output.line(`To lift only yours, run \`${lineFor(input, 'unfreeze', '--id', freeze.id)}\`.`)
       output.line("This does not hold Kobe's operator, which `kobe node freeze CLUSTER` does.")
     })
   })
