@@ -17,7 +17,7 @@ test.each([
   ['a response that was held up for 25 seconds changes nothing', 0, 25_000, DATE, 25_000],
   ['a response without a date changes nothing', 20_000, 0, undefined, 20_000],
   ['a date that cannot be read changes nothing', 20_000, 0, 'soon', 20_000],
-])('%s', async (_name, aheadMs, tookMs, date, shown) => {
+])('%s', async (_name, ...[aheadMs, tookMs, date, shown]) => {
   const local = new FakeClock(START + aheadMs)
   const clock = createServerClock(local)
   const answered = clock.timeRequest()

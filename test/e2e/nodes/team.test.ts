@@ -222,7 +222,7 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     const stored = JSON.stringify({ ...turn, time, succeededAt: time })
     await world.annotate('worker-2', { [Annotation.lastMaintenance]: stored })
     const status = await expectEnd(alice('status', ahead), 0)
-    expect(status).toMatch(/worker-2 +none +Succeeded +in the future[^]*worker-1 +(\dm )?\d+[sm] ago/)
+    expect(status).toMatch(/worker-2 +none +Succeeded +in the future.*worker-1 +(\dm )?\d+[sm] ago/s)
     expect(status).not.toMatch(/\d\dm/)
     const plan = await expectEnd(alice('maintain --dry-run --older-than 10m -o wide', ahead), 0)
     expect([/^\d+ +worker-1/m.test(plan), /^\d+ +worker-2/m.test(plan)]).toEqual([false, true])

@@ -107,8 +107,6 @@ export async function runRequest(
     await requireRights(session, RUN_RIGHTS)
     const [resolved, stored] = await findRun({ ...session, request: onServerClock(request, cluster) })
     if (request.mode === 'abort') return await abortRun(session, stored)
-    // A file that cannot be written must refuse the run before a node is drained.
-    if (request.command.length > 0) commandCluster.variablesFor(request.command)
     return await planAndRun({ ...session, request: resolved, commandCluster }, stored)
   } catch (error) {
     if (!lock.wasAcquired) signal.throwIfAborted()
@@ -154,6 +152,8 @@ async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | 
 async function planAndRun(asked: CommandSession, stored: StoredRun | undefined): Promise<ExitCode> {
   const session = { ...asked, request: withChangedRetried(asked.request, stored?.record) }
   const { context, request, cluster, lock } = session
+  // A file that cannot be written must refuse the run before a node is drained.
+  if (request.command.length > 0) session.commandCluster.variablesFor(request.command)
   const nodes = await listNodes(cluster.client)
   requireWorkersToSkip(session, stored, nodes)
   const { clock } = cluster
