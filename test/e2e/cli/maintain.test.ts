@@ -278,17 +278,16 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await expectFinished(world, run)
   })
 
-  test('a finished node that goes down stops the run, and a resume warns of it', async () => {
+  test('a finished node that goes down stops the run as suspect, and the user decides about it', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-2', 'hold')
     const run = world.maintain()
     await run.runsFor('worker-2')
     await world.reboot('worker-1')
     world.release('worker-2')
-    await expectEnd(run, 9, 'worker-1 went down after being uncordoned', 'Not done: worker-3.')
-    const resumed = world.maintain('--resume')
-    await expectFinished(world, resumed)
-    expect(resumed.output()).toMatch(/Warning +worker-1 went down after being uncordoned/)
+    await expectEnd(run, 9, 'worker-1 went down after being uncordoned', 'Not done: worker-1, worker-3.')
+    await expectEnd(world.maintain('--resume'), 11, 'the command has probably broken worker-1')
+    await expectFinished(world, world.maintain('--resume --assume-done worker-1'))
   })
 
   test('of two runs at once, one is refused, as is an abort', async () => {

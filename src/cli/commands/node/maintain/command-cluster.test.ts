@@ -26,9 +26,9 @@ function open(context: string, ofRun: string, ofCaller: string, inCluster = fals
     { ofRun: [ofRun], ofCaller: [ofCaller] },
   )
   onTestFinished(() => cluster.close())
-  const variables = cluster.variablesFor(['patch'])
+  const { variables } = cluster.open(['patch'])
   const [first = '', ...files] = variables['KUBECONFIG']!.split(delimiter)
-  return { other: cluster.otherContext, variables, files, first: JSON.parse(readFileSync(first, 'utf8')) }
+  return { cluster, other: cluster.otherContext, variables, files, first: JSON.parse(readFileSync(first, 'utf8')) }
 }
 
 test('the context is fixed even if it is the current one, which the user may switch during the run', () => {
@@ -36,6 +36,15 @@ test('the context is fixed even if it is the current one, which the user may swi
   const { other, files, first } = open('prod', prod, prod)
   expect([other, files]).toEqual([undefined, [prod]])
   expect(first).toEqual({ apiVersion: 'v1', kind: 'Config', 'current-context': 'prod' })
+})
+
+test('two starts of one command share no file while both are running', () => {
+  const prod = kubeconfig('prod', 'prod')
+  const { cluster, variables } = open('prod', prod, prod)
+  const second = cluster.open(['patch'])
+  expect(second.variables).not.toEqual(variables)
+  second[Symbol.dispose]()
+  expect(cluster.open(['patch']).variables).toEqual(second.variables)
 })
 
 test("with another kubeconfig, a command can still name the caller's contexts", () => {

@@ -76,6 +76,7 @@ export class CommandCluster {
   readonly #isCurrent: boolean
   /** The temporary folders, by their parents. */
   readonly #folders = new Map<string, string>()
+  readonly #inUse = new Set<string>()
 
   constructor(cluster: RunCluster, { ofRun, ofCaller }: KubeconfigFiles) {
     const { context } = cluster
@@ -95,14 +96,18 @@ export class CommandCluster {
   }
 
   /**
-   * Returns the environment variables for one start of `command`. Each command line has a file of its own, because
-   * `kubectl config use-context` writes to it, and must not redirect the other commands.
+   * Returns the environment variables for one start of `command`, to be disposed of when that has ended. Each start has
+   * a file of its own, because `kubectl config use-context` writes to it, and must not redirect another command. Only
+   * the next start of the same command line reuses the file.
    * @throws UserError if no file can be written, and kubectl would reach another cluster without one.
    */
-  variablesFor(command: readonly string[], node = ''): Record<string, string> {
-    const files = [...this.#write(hash('sha256', JSON.stringify([node, command]))), ...this.#files]
-    if (files.length === 0) return { ...this.#ofCaller }
-    return { ...this.#ofCaller, KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: this.context }
+  open(command: readonly string[], node = ''): Disposable & { readonly variables: Record<string, string> } {
+    let name = hash('sha256', JSON.stringify([node, command]))
+    while (this.#inUse.has(name)) name = hash('sha256', name)
+    const files = [...this.#write(name), ...this.#files]
+    const own = files.length > 0 && { KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: this.context }
+    this.#inUse.add(name)
+    return { variables: { ...this.#ofCaller, ...own }, [Symbol.dispose]: () => this.#inUse.delete(name) }
   }
 
   /** Removes the temporary files. */

@@ -152,8 +152,6 @@ async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | 
 async function planAndRun(asked: CommandSession, stored: StoredRun | undefined): Promise<ExitCode> {
   const session = { ...asked, request: withChangedRetried(asked.request, stored?.record) }
   const { context, request, cluster, lock } = session
-  // A file that cannot be written must refuse the run before a node is drained.
-  if (request.command.length > 0) session.commandCluster.variablesFor(request.command)
   const nodes = await listNodes(cluster.client)
   requireWorkersToSkip(session, stored, nodes)
   const { clock } = cluster
@@ -224,6 +222,8 @@ async function planToShow(request: MaintainRequest, plan: RolloutPlan, checks: R
 async function makePlan(run: CommandSession & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
   const { context, request, runner, store } = run
   const { onlyIf, isNextNight } = request
+  // A file that cannot be written must refuse the run before a node is drained.
+  if (request.command.length > 0) run.commandCluster.open(request.command)[Symbol.dispose]()
   const choice = await chooseNodes({
     runner,
     store,

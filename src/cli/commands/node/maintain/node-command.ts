@@ -132,12 +132,13 @@ async function supervise(
   if (problem !== undefined) throw new Error(problem)
   const words = values ? withValues(command, values) : command
   const [program = '', ...args] = words.map((word) => word.replaceAll('{context}', () => cluster.context))
+  using kubeconfig = cluster.open(command, values?.node)
   // Without a terminal, ssh may ask for a password in a window. `SSH_ASKPASS_REQUIRE=never` prevents that, unless the
   // user's environment overrides it.
   const env = {
     SSH_ASKPASS_REQUIRE: 'never',
     ...processEnv(),
-    ...cluster.variablesFor(command, values?.node),
+    ...kubeconfig.variables,
     ...(values && variablesOf(values)),
   }
   const child = spawn(program, args, {
