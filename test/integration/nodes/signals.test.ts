@@ -82,7 +82,8 @@ describe.each(DRIVERS)('%s', (driver) => {
           world.evictionsOf('worker-1') + 1,
         ])
         expect(message).toContain(driver === 'maintain' ? 'worker-1 became unreachable' : 'not Ready: worker-1')
-        expect([world.cordoned(), world.crashes()]).toEqual([[], crashesAt ? 1 : 0])
+        const suspects = driver === 'maintain' ? ['worker-1'] : []
+        expect([world.cordoned(), world.crashes()]).toEqual([suspects, crashesAt ? 1 : 0])
       }),
     )
 
