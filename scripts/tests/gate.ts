@@ -29,6 +29,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'http/use',
   'nodes/after-a-stop',
   'nodes/bad-change',
+  'nodes/blame',
   'nodes/cloudstack-api',
   'nodes/findings',
   'nodes/health-status',

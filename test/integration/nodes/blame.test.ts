@@ -2,7 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import { findBrokenNodes } from '../../../src/operator/maintain/node-marks.ts'
+import { readRun } from '../../../src/operator/maintain/run-store.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import { runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
 import type { Cell } from '../../support/safeguards/cell.ts'
@@ -94,6 +98,21 @@ describe.each([false, true])('with reboots: %s', (reboots) => {
       expect([commands[0], turnOf(cell, 'worker-1').outcome]).toEqual(['worker-1', 'Succeeded'])
     }))
 })
+
+test('an abort names the node that the command of a resume has broken, although an earlier part was proven', () =>
+  inCluster(async (cell, maintain, commands) => {
+    await maintain({ isCancelledWhen: () => commands.length === 2 })
+    async function breakNode(name: string): Promise<number> {
+      cell.patchNode(name, { metadata: { annotations: { [NODE_ANNOTATIONS.noImage]: 'true' } } })
+      return 0
+    }
+    const isFailing = (): boolean => JSON.stringify(cell.api.all(PODS)).includes('ImagePullBackOff')
+    expect((await maintain({ command: breakNode, isCancelledWhen: isFailing })).phase).toBe('Cancelled')
+    const client = cell.api.client()
+    const broken = await findBrokenNodes(client, (await readRun(client))?.record, cell.api.all(NODES), cell.clock.now())
+    expect(broken).toEqual(commands.slice(2))
+    expect(broken).toHaveLength(1)
+  }))
 
 describe('a Node that registers anew during its turn', () => {
   const rebuild = (cell: Cell) => async (name: string) => {
