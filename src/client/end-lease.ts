@@ -2,6 +2,7 @@
 import { omitUndefined } from '../base/omit-undefined.ts'
 import type { KobeApi } from './api.ts'
 import { ignoreError, isNotFound, KobeError } from './errors.ts'
+import type { Input } from './operations.ts'
 import { ATTEMPT_TIMEOUT_MS, countDown, systemClock } from './retry.ts'
 
 /** The retry limits for releasing or keeping a lease. They are tight, because a lease that is not released still expires. */
@@ -39,6 +40,8 @@ export async function releaseAfterForks(api: KobeApi, id: string, report?: JobRe
   }
 }
 
+type ReleaseQuery = NonNullable<Input<'releaseLease'>['query']>
+
 interface Release extends JobReport {
   readonly reason?: string | undefined
   /** Whether the user was shown a queued lease. The server then refuses if the lease has got a cluster since. */
@@ -55,9 +58,8 @@ export async function releaseLease(
   signal?: AbortSignal,
   { reason, job, isQueued }: Release = {},
 ): Promise<boolean> {
-  const query = omitUndefined({ reason, job, if_phase: isQueued ? ('Pending' as const) : undefined })
-  const input = { params: { id }, query }
-  const released = api.call('releaseLease', input, { ...RELEASE_OPTIONS, signal }).then(() => true)
+  const query = omitUndefined<ReleaseQuery>({ reason, job, if_phase: isQueued ? 'Pending' : undefined })
+  const released = api.call('releaseLease', { params: { id }, query }, { ...RELEASE_OPTIONS, signal }).then(() => true)
   return (await released.catch(ignoreError(isNotFound))) ?? false
 }
 

@@ -125,8 +125,8 @@ async function settleAftermath(deps: ControllerDeps, observed: ManagedClusterObs
   const seen = await observeCluster(deps, cluster)
   const now = deps.clock.now()
   const withPods = { ...seen.facts, cluster, capabilities: capabilitiesOf(seen), freezes: [] }
-  for (const { operation, gaps } of planGapRecords(withPods, observed.operations, now))
-    await writeStatus(deps.client, deps.caches.operations, operation, { ...operation.status, gaps })
+  for (const { operation, status } of planGapRecords(withPods, observed.operations, now))
+    await writeStatus(deps.client, deps.caches.operations, operation, status)
   const { damage, writes } = planAftermath(withPods, now)
   for (const write of writes)
     if (seen.session) await patchNode(seen.session, write, changeOf(marksOf(cluster), write, now))

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Input } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
 import { call } from '../session.ts'
@@ -77,12 +78,16 @@ export function ExtendDialog({ lease }: { lease: Lease }) {
   )
 }
 
+type ReleaseQuery = NonNullable<Input<'releaseLease'>['query']>
+
 export function ReleaseDialog({ lease }: { lease: Lease }) {
   const isQueued = lease.phase === 'Pending'
   const onSubmit = async ({ field }: Submission) => {
     const params = { id: lease.name }
-    const query = omitUndefined({ reason: field('reason'), if_phase: isQueued ? ('Pending' as const) : undefined })
-    await call('releaseLease', { params, query })
+    await call('releaseLease', {
+      params,
+      query: omitUndefined<ReleaseQuery>({ reason: field('reason'), if_phase: isQueued ? 'Pending' : undefined }),
+    })
     // Releasing an ended lease is no error, so only its phase shows that it expired first. A deleted lease has none.
     const after = await call('getLease', { params }).catch(() => undefined)
     return after?.phase === 'Expired' ? `${nameOf(lease)} had already expired.` : `You released ${nameOf(lease)}.`

@@ -6,8 +6,7 @@
 
 import type { Damage } from '../../../api/v1alpha1/inherited-status.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
-import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
-import type { GapRecord } from '../../../api/v1alpha1/operation-result.ts'
+import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
 import { remainingDamage } from '../availability/records/damage.ts'
 import { lastingGaps, withClosedGaps } from '../gaps/lasting-gaps.ts'
 import type { ManagedClusterObserved, NodeFacts, NodesObserved } from '../model.ts'
@@ -43,16 +42,16 @@ interface Aftermath {
   readonly writes: readonly NodeWrite[]
 }
 
-/** Returns the new records of the ended operations whose workloads have come back. */
+/** Returns the new statuses of the ended operations whose workloads have come back. */
 export function planGapRecords(
   observed: Omit<NodesObserved, 'operation'>,
   operations: readonly NodeOperation[],
   now: number,
-): { readonly operation: NodeOperation; readonly gaps: GapRecord }[] {
+): { readonly operation: NodeOperation; readonly status: NodeOperationStatus }[] {
   const facts = dryRun(observed, { type: 'Rollout' }, now)
   return operations.flatMap((operation) => {
     const gaps = withClosedGaps(facts, operation)
-    return gaps === undefined ? [] : { operation, gaps }
+    return gaps === undefined ? [] : { operation, status: { ...operation.status, gaps } }
   })
 }
 
