@@ -1,12 +1,12 @@
 import { releaseLease } from '../../../client/end-lease.ts'
 import { defineCommand, stringOption } from '../../define-command.ts'
 import { findLeaseIfAny, noLeaseText } from '../../leases/find-lease.ts'
-import { cleanUp, filesOf, orphansAmong, warnOfStaleKubeconfig } from '../../leases/lease-files.ts'
+import { cleanUp, filesOf, filesOfEnded, warnOfStaleKubeconfig } from '../../leases/lease-files.ts'
 
 export const releaseCommand = defineCommand({
   details: [
     "kobe also removes the lease's context and credentials from the kubeconfig file to which it wrote them. If Kobe created that file and it is now empty, it is deleted.",
-    'A lease that has ended or never existed is not an error, so a cleanup step can always run this command.',
+    'A lease that has ended or never existed is not an error, so a cleanup step can always run this command. An ended lease is removed from its kubeconfig too, whichever way you name it.',
     '',
     "With the verb `release` under `leases` in your AccessPolicy, the ID may be that of someone else's lease.",
   ].join('\n'),
@@ -29,23 +29,15 @@ export const releaseCommand = defineCommand({
     const api = await context.api()
     const [target] = input.args
     const { id, shownPhase } = (await findLeaseIfAny(context, target, 'active')) ?? {}
-    if (id === undefined) {
-      const text = `nothing was released: ${noLeaseText(target, 'active')}`
-      return await output.result({ status: 'not_found' }, () => output.line(text))
-    }
     const release = { reason: stringOption(input, 'reason'), isQueued: shownPhase === 'Pending' }
-    const status = (await releaseLease(api, id, signal, release)) ? 'released' : 'not_found'
-    const files = filesOf(context, api, [id])
-    // "Not found" can also mean that the lease is someone else's and still in use. In that case, a kubeconfig is
-    // cleaned up only if its lease is confirmed to have ended.
-    const { removed, updated } = await cleanUp(
-      context,
-      status === 'released' ? files : await orphansAmong(api, files, []),
-    )
+    const isReleased = id !== undefined && (await releaseLease(api, id, signal, release))
+    const files = isReleased ? filesOf(context, api, [id]) : await filesOfEnded(context, api, id ?? target)
+    const { removed, updated } = await cleanUp(context, files)
+    const status = isReleased ? 'released' : 'not_found'
     await output.result({ leaseId: id, status, removedKubeconfig: removed[0], updatedKubeconfig: updated[0] }, () => {
-      output.line(
-        status === 'released' ? `${id} released` : `${id} was not released: it was not found, or it is someone else's`,
-      )
+      if (id === undefined) output.line(`nothing was released: ${noLeaseText(target, 'active')}`)
+      else if (isReleased) output.line(`${id} released`)
+      else output.line(`${id} was not released: it was not found, or it is someone else's`)
       for (const path of removed) output.hint(`removed ${path}`)
       for (const path of updated) output.hint(`removed its context from ${path}`)
       warnOfStaleKubeconfig(context, removed)
