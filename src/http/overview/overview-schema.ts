@@ -75,7 +75,7 @@ const ClusterItem = object('One managed cluster.', { ...ClusterView.properties, 
 
 const OperationItem = object('One operation.', {
   ...Type.Omit(OperationView, ['etaMs']).properties,
-  may: may(['cancel']),
+  may: may(['cancel', 'stopWaiting']),
 })
 
 const NodeItem = object('One node.', {

@@ -232,7 +232,9 @@ function operationEntry({ caches, namespace }: HttpDeps, operation: NodeOperatio
   return personalEntry<'operations', 'may'>(item, ({ rule }) => {
     if (!mayOnCluster(rule, 'view', item.cluster)) return undefined
     const mayStart = verbsFor(item.type).every((verb) => mayOnCluster(rule, verb, item.cluster))
-    return { may: granted({ cancel: mayStart && !item.ended && !item.cancelRequested }) }
+    const { cancel, stopWaiting } = operation.spec
+    const maySteer = mayStart && !item.ended
+    return { may: granted({ cancel: maySteer && !cancel, stopWaiting: maySteer && cancel && !stopWaiting }) }
   })
 }
 

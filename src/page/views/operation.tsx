@@ -30,8 +30,13 @@ export function stateOfOperation({ phase, refused, ended, cancelRequested }: Omi
 export const kindOfOperation = ({ type, strategy }: Pick<OperationItem, 'type' | 'strategy'>): string =>
   type === 'Rollout' && strategy === 'Replace' ? 'Rotation' : type
 
-export const CancelAction = ({ operation }: { operation: OperationItem }) =>
-  operation.may.includes('cancel') ? <Action label="Cancel" dialog={<CancelDialog operation={operation} />} /> : null
+export function CancelAction({ operation }: { operation: OperationItem }) {
+  if (operation.may.includes('stopWaiting'))
+    return <Action label="Stop waiting" dialog={<StopWaitingDialog operation={operation} />} />
+  return operation.may.includes('cancel') ? (
+    <Action label="Cancel" dialog={<CancelDialog operation={operation} />} />
+  ) : null
+}
 
 export function Operation({ operation, cluster }: { operation: OperationItem; cluster: Item<'clusters'> }) {
   const { name, requestedBy, message, remedy, ended, nodes } = operation
@@ -227,6 +232,23 @@ function CancelDialog({ operation: { name } }: { operation: OperationItem }) {
   return (
     <Dialog title={`Cancel ${name}?`} confirm="Cancel the operation" danger onSubmit={onSubmit}>
       <p>Nodes in progress finish, and the others stay as they are. To pause instead, freeze the cluster.</p>
+    </Dialog>
+  )
+}
+
+/** The second cancel. It has a dialog of its own, so that two people who both confirm a first cancel give up no node. */
+function StopWaitingDialog({ operation: { name } }: { operation: OperationItem }) {
+  const onSubmit = async () => {
+    await call('cancelOperation', { params: { name }, query: { stopWaiting: 'true' } })
+    return `${name} no longer waits for nodes to come back or join.`
+  }
+  return (
+    <Dialog title={`Stop waiting for the nodes of ${name}?`} confirm="Stop waiting" danger onSubmit={onSubmit}>
+      <p>
+        The operation is cancelled, and waits for its nodes in progress. If you confirm, Kobe gives up on every node
+        that has not come back or joined, even if it is only slow. Such a node stays out of service, and the next
+        operation takes it first.
+      </p>
     </Dialog>
   )
 }

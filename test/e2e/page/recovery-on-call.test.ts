@@ -1,11 +1,13 @@
 /** Uses the web page while the facts change under it, in Chromium. The tests share one Kobe and run in order. */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { launchBrowser, openTab, type Tab } from '../../support/harness/browser.ts'
-import { DEMO, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
+import { DEMO, MACHINES, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
 import { lookAt } from '../../support/harness/page-look.ts'
 import { type PageStage, startPageStage } from '../../support/harness/page-stage.ts'
 import { needs } from '../../support/needs.ts'
@@ -143,6 +145,25 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
     await dialog().getByLabel('Also lift the freezes of others').check()
     await tab.answer({}, 'Unfreeze')
     await tab.see('You unfroze demo.')
+  })
+
+  test('ends the wait of a cancelled operation for a node that does not come back', async () => {
+    const annotations = { [CLOUD_ANNOTATIONS.neverReturns]: 'worker-1' }
+    await stage.client.patch(CONFIG_MAPS, MACHINES, merge({ metadata: { annotations } }))
+    await stage.kobe.cliOk('node', 'rollout', 'demo', '--restart', '--node', 'worker-1', '--no-wait')
+    await until(
+      'Kobe waits for the node',
+      async () => ['Starting', 'Verifying'].includes((await operations())[0]?.nodes[0]?.step ?? ''),
+      PATIENCE_MS,
+    )
+    await tab.press('Cancel')
+    await tab.answer({}, 'Cancel the operation')
+    await tab.press('Stop waiting')
+    await look('stop-waiting')
+    expect((await operations())[0]?.ended).toBe(false)
+    await tab.answer({}, 'Stop waiting')
+    await tab.see('a second cancel ended the wait')
+    await look('stopped-waiting')
   })
 
   test('destroys no cluster that a queued lease has got while its dialog was open', async () => {
