@@ -173,8 +173,9 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
   operation_not_found: { exitCode: EXIT.notFound, fix: '`kobe node status` lists recent operations' },
   cluster_busy: {
     exitCode: EXIT.refused,
-    fix: 'watch the running operation with `kobe node status <cluster> --follow`, or stop it with `kobe node cancel <cluster>`',
+    fix: 'watch the running operation with `kobe node status <cluster> --follow`, or stop it with `kobe node cancel <cluster>`; a second cancel gives up on the nodes that are not back',
   },
+  plan_changed: { exitCode: EXIT.refused, fix: 'run the command again, and read its new plan' },
   maintenance_unfinished: {
     exitCode: EXIT.refused,
     fix: 'wait for that run, or stop it; with --context, `kobe node status` shows it and `kobe node cancel` stops it. If it is gone, use --resume or --abort',

@@ -144,7 +144,7 @@ const powerCommand = (type: 'Start' | 'Stop', goal: 'Running' | 'Stopped'): Comm
     const cluster = await clusterOf(call)
     if (stateOf(cluster) !== goal) return await startJob(call, cluster, { type }, 'id')
     requireVerbs(call.principal, cluster.metadata.name, ...verbsFor(type))
-    requireFree(cluster)
+    requireFree(call.services, cluster)
     return completedJob(cluster, type)
   },
 })

@@ -24,7 +24,7 @@ export const CLUSTER_ERRORS = {
   cluster_busy: define(
     409,
     'An operation holds the cluster',
-    'Another operation is in progress on the cluster, and `detail` names it. Wait for it to finish, or cancel it.',
+    'Another operation is in progress on the cluster, and `detail` names it. Wait for it to finish, or cancel it. If it is cancelled already and waits for a node that does not come back, cancel it with `stopWaiting`.',
   ),
   maintenance_unfinished: define(
     409,

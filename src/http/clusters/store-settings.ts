@@ -14,11 +14,13 @@ type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
 /** Stores the settings without changing any node. @throws ApiError if the cluster is busy or the settings are refused. */
 export async function keepSettings(
-  services: Stores,
+  services: Stores & Pick<ClusterServices, 'operations'>,
   cluster: ManagedCluster,
   settings: SettingsChanges,
 ): Promise<ManagedCluster> {
-  return await writeSettings(services, cluster, { settings, rollout: false }, requireStorable)
+  return await writeSettings(services, cluster, { settings, rollout: false }, (current) =>
+    requireStorable(services, current),
+  )
 }
 
 /**

@@ -39,7 +39,7 @@ export async function createOperation(
     if (earlier !== undefined) return { operation: sameRequest(request, earlier), created: false }
   }
   const current = await fresh(services, cluster)
-  requireEnterable(request, current)
+  requireEnterable(services, request, current)
   // The settings are validated again once the operation has locked the cluster, because the cluster may change until then.
   if (request.settings !== undefined)
     await acceptedGroups(services, current, { settings: request.settings, rollout: true })
@@ -65,8 +65,8 @@ async function requirePlan({ deps }: Stores, request: OperationRequest, cluster:
  * Checks that the cluster is free and that its state allows this type of operation, so that a request that cannot
  * succeed leaves no NodeOperation behind.
  */
-function requireEnterable({ type }: OperationRequest, cluster: ManagedCluster): void {
-  requireFree(cluster)
+function requireEnterable(services: Stores, { type }: OperationRequest, cluster: ManagedCluster): void {
+  requireFree(services, cluster)
   const state = stateOf(cluster)
   const entry = entryOf(type, state)
   // The state `Recovering` is not refused, because it lasts only a moment and the operation waits for it to pass.

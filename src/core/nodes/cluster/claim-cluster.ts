@@ -153,8 +153,11 @@ export function refusal(observed: NodesObserved): Problem | undefined {
 export function busyMessage({ metadata, spec, status }: ManagedCluster, lock: OperationLock, otherwise = ''): string {
   const isFrozen = (lock.freeze ?? spec.policy.freeze ?? status?.freezes?.[0]) !== undefined
   const advice = isFrozen ? `: it is frozen, so cancel it first with \`kobe node cancel ${metadata.name}\`` : otherwise
-  return `operation ${lock.name} (${lock.type}) holds the cluster since ${lock.startedAt}${advice}`
+  return describeHolder(lock) + advice
 }
+
+export const describeHolder = ({ name, type, startedAt }: OperationLock): string =>
+  `operation ${name} (${type}) holds the cluster since ${startedAt}`
 
 function refusalOfType(observed: NodesObserved): Problem | undefined {
   const { type } = observed.operation.spec

@@ -44,10 +44,10 @@ export function unregisterRoute(app: FastifyInstance, services: ClusterServices)
  * Deletes a ManagedCluster unless an operation has locked it. The deletion has a UID and resourceVersion precondition.
  * Without it, an operation could start between the check and the deletion, and would never uncordon its nodes.
  */
-async function unregister({ deps, clusters }: ClusterServices, name: string): Promise<ManagedCluster> {
+async function unregister({ deps, clusters, operations }: ClusterServices, name: string): Promise<ManagedCluster> {
   const cluster = await clusters.read(name)
   if (cluster === undefined) throw new ApiError('cluster_not_found', { field: 'name' })
-  requireFree(cluster)
+  requireFree({ operations }, cluster)
   try {
     await deps.client.delete(MANAGED_CLUSTERS, refOf(cluster), fenceOf(cluster))
   } catch (error) {

@@ -175,6 +175,16 @@ describe('POST /v1/operations', () => {
     expect((await clusterNow(world, 'prod')).status?.operation?.name).toBe(holder)
   })
 
+  it.each([
+    ['', 'end that wait with a second `kobe node cancel prod`'],
+    ['?stopWaiting=true', 'no longer waits for nodes'],
+  ])('does not advise a first cancel of a holder after cancel%s', async (query, advice) => {
+    await prod()
+    const { body } = await post({ type: 'Rollout' })
+    await world.call('POST', `/v1/operations/${body.name}/cancel${query}`)
+    expect((await post({ type: 'Stop' })).body).toMatchObject({ detail: expect.stringContaining(advice) })
+  })
+
   it('leaves no operation behind when it cannot win', async () => {
     await prod()
     const { body } = await post({ type: 'Rollout' })
