@@ -115,8 +115,8 @@ export function createClusterController(deps: ControllerDeps): Controller {
 }
 
 /**
- * Cleans up after an operation: returns recovered nodes to the load balancers, closes the gaps of workloads that are
- * back, and removes them from `status.damage`. Returns true if it wrote the cluster's status, which triggers the next
+ * Cleans up after an operation: returns recovered nodes to the load balancers, keeps its gaps up to date, and
+ * removes recovered workloads from `status.damage`. Returns true if it wrote the cluster's status, which triggers the next
  * reconcile.
  */
 async function settleAftermath(deps: ControllerDeps, observed: ManagedClusterObserved): Promise<boolean> {

@@ -18,13 +18,13 @@ function setOffering({ api }: MessyWorld, offering: string): void {
   api.patch(MANAGED_CLUSTERS, CLUSTER, { spec: { nodeGroups: [{ ...workers, settings: { offering } }] } })
 }
 
-function breakPods({ api }: MessyWorld, value: 'true' | null): void {
-  for (const { metadata } of podsOfApp(api, 'api'))
+function breakPods({ api }: MessyWorld, value: 'true' | null, spared = 0): void {
+  for (const { metadata } of podsOfApp(api, 'api').slice(spared))
     api.patch(PODS, metadata, { metadata: { annotations: scripted({ 'never-ready': value }) } })
 }
 
-/** Changes three workers. All pods of api then fail, and somebody cancels the rollout. */
-const afterBadChange = (act: (world: MessyWorld) => Promise<void>): Promise<void> =>
+/** Changes three workers. All pods of api but `spared` then fail, and somebody cancels the rollout. */
+const afterBadChange = (act: (world: MessyWorld) => Promise<void>, spared = 0): Promise<void> =>
   inWorld(restartOf({ apps: [API] }), async (world) => {
     const { api, clock } = world
     let isBroken = false
@@ -32,7 +32,7 @@ const afterBadChange = (act: (world: MessyWorld) => Promise<void>): Promise<void
     api.listeners.push(({ object: { kind, metadata, status } }) => {
       if (isBroken || kind !== 'NodeOperation' || status?.counts?.done !== 3) return
       isBroken = true
-      clock.setTimer(0, () => breakPods(world, 'true'))
+      clock.setTimer(0, () => breakPods(world, 'true', spared))
       clock.setTimer(20_000, () => api.patch(NODE_OPERATIONS, metadata, { spec: { cancel: true } }))
     })
     setOffering(world, 'large')
@@ -47,13 +47,29 @@ test('an outage that outlasts its operation is recorded up to its real end', () 
   afterBadChange(async (world) => {
     await world.clock.advance(10 * MINUTE_MS)
     expect(gapOfApi(operationOf(world, 1))).toMatchObject({ ongoing: true })
+    let backAt = Number.POSITIVE_INFINITY
+    world.api.listeners.push(() => {
+      if (podsOfApp(world.api, 'api').some(isReady)) backAt = Math.min(backAt, world.clock.now())
+    })
     breakPods(world, null)
-    const backAt = world.clock.now()
     await world.clock.advance(MINUTE_MS)
     const { ongoing, since, seconds } = gapOfApi(operationOf(world, 1))
     expect(ongoing).toBeUndefined()
-    expect(Math.abs(Date.parse(since) + seconds * 1000 - backAt)).toBeLessThan(10_000)
+    expect(Math.abs(Date.parse(since) + seconds * 1000 - backAt)).toBeLessThan(2_000)
   }))
+
+test('a workload that was left short, and goes down afterwards, is down for this operation and the next', () =>
+  afterBadChange(async (world) => {
+    await world.clock.advance(MINUTE_MS)
+    expect(operationOf(world, 1).status.gaps.items).toBeUndefined()
+    breakPods(world, 'true')
+    await world.clock.advance(MINUTE_MS)
+    const { ongoing, since } = gapOfApi(operationOf(world, 1))
+    expect(ongoing).toBe(true)
+    setOffering(world, 'small')
+    await world.operate(OF_SETTINGS)
+    expect(gapOfApi(operationOf(world, 2))).toMatchObject({ since, ongoing: true })
+  }, 1))
 
 test('going back changes every node although the workload is down and its budget is closed', () =>
   afterBadChange(async (world) => {

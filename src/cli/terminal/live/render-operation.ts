@@ -50,12 +50,14 @@ function headline({ operation, subject }: ScreenView, now: number, columns: numb
 
 /**
  * Returns a line that says whether any workload is down. It is shown during an outage, and also during a wait or
- * failure, because that is the first thing that the user then wants to know.
+ * failure, because that is the first thing that the user then wants to know. After a cancellation, it says that the
+ * workloads which went down are back.
  */
 function outageLines({ operation, turns }: ScreenView, columns: number): Line[] {
   const isDown = operation.gaps?.items?.some(({ ongoing }) => ongoing)
-  const outage =
-    (isDown || operation.remedy || operation.hold || turns.some(({ obstacle }) => obstacle)) && outageText(operation)
+  const wasDown = operation.phase === 'Cancelled' && operation.gaps?.items?.length
+  const isTroubled = operation.remedy || operation.hold || turns.some(({ obstacle }) => obstacle)
+  const outage = (isDown || wasDown || isTroubled) && outageText(operation)
   return wrapped('', outage ? `${outage}.` : '', columns, isDown ? 'bad' : 'plain')
 }
 

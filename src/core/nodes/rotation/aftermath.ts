@@ -8,7 +8,7 @@ import type { Damage } from '../../../api/v1alpha1/inherited-status.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
 import { remainingDamage } from '../availability/records/damage.ts'
-import { lastingGaps, withClosedGaps } from '../gaps/lasting-gaps.ts'
+import { followedGaps, lastingGaps } from '../gaps/lasting-gaps.ts'
 import type { ManagedClusterObserved, NodeFacts, NodesObserved } from '../model.ts'
 import {
   AUTOSCALER_GUARDS,
@@ -20,6 +20,7 @@ import {
 import { dryRun } from '../preview/dry-run.ts'
 import type { NodeWrite } from '../state/action.ts'
 import { lockOf } from '../state/held-cluster.ts'
+import { hasEnded } from '../state/operation.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { forgetUncordoned } from '../state/suspect.ts'
 
@@ -42,15 +43,18 @@ interface Aftermath {
   readonly writes: readonly NodeWrite[]
 }
 
-/** Returns the new statuses of the ended operations whose workloads have come back. */
+/** Returns the new statuses of the ended operations whose workloads have come back, or have gone down since. */
 export function planGapRecords(
   observed: Omit<NodesObserved, 'operation'>,
   operations: readonly NodeOperation[],
   now: number,
 ): { readonly operation: NodeOperation; readonly status: NodeOperationStatus }[] {
   const facts = dryRun(observed, { type: 'Rollout' }, now)
-  return operations.flatMap((operation) => {
-    const gaps = withClosedGaps(facts, operation)
+  const { cluster } = observed
+  // While an operation runs, it records new gaps itself.
+  const last = lockOf(cluster) === undefined ? cluster.status?.lastOperation : undefined
+  return operations.filter(hasEnded).flatMap((operation) => {
+    const gaps = followedGaps(facts, operation, operation.metadata.uid === last?.uid ? remainingDamage(facts) : [])
     return gaps === undefined ? [] : { operation, status: { ...operation.status, gaps } }
   })
 }

@@ -71,8 +71,8 @@ const judgedBy = (facts: RunFacts, { phase }: Outcome): string[] | undefined =>
   phase === 'Succeeded' && hasDisruptedService(facts) ? activeChecks(facts).map(({ name }) => name) : undefined
 
 /**
- * Returns the workloads and Services that are down now. It adds those that an earlier operation took down, because this
- * operation's record of gaps does not include them.
+ * Returns the workloads and Services that are down now. It adds those that an earlier operation took down, because the
+ * record of a command-line run does not take over their gaps.
  */
 function downNow(facts: RunFacts): string[] {
   const { gaps, cluster } = facts.observed
