@@ -2,7 +2,7 @@
 import { inspect } from "node:util";
 import { BlockList, isIP } from "node:net";
 import { homedir, tmpdir } from "node:os";
-import { X509Certificate, randomUUID } from "node:crypto";
+import { X509Certificate, randomBytes, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { appendFileSync, closeSync, existsSync, lstatSync, mkdirSync, mkdtempSync, openSync, readFileSync, readSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
@@ -68,7 +68,7 @@ var UserError = class extends Error {
 	}
 };
 EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
-EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.stalled, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
+EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.stalled, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
 EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
 // src/cli/terminal/standard-streams.ts
 const READER_LEFT = [
@@ -253,8 +253,45 @@ var init_bounded_read = __esmMin((() => {
 	tooLarge$1 = (what, maxBytes) => Object.assign(new Error(`${what} is ${overTheLimit(maxBytes)}`), { code: "EMSGSIZE" });
 	isTooLarge = (error) => codeOf(error) === "EMSGSIZE";
 }));
-// src/client/make-folder.ts
+// src/net/write-file.ts
 init_bounded_read();
+init_error_code();
+const PRIVATE = 384;
+const CANNOT_SYNC = [
+	"EACCES",
+	"EPERM",
+	"EISDIR",
+	"EINVAL",
+	"ENOTSUP"
+];
+const temporaryFor = (path) => `${path}.${randomBytes(4).toString("hex")}.tmp`;
+function writeWholeSync(path, content, { isTransient, like } = {}) {
+	const temporary = temporaryFor(path);
+	const file = fs.openSync(temporary, "wx", PRIVATE);
+	try {
+		fs.writeFileSync(file, content);
+		fs.fchmodSync(file, like?.mode ?? PRIVATE);
+		if (like !== void 0) fs.fchownSync(file, like.uid, like.gid);
+		if (!isTransient) fs.fsyncSync(file);
+		fs.renameSync(temporary, path);
+	} finally {
+		fs.closeSync(file);
+		fs.rmSync(temporary, { force: true });
+	}
+	if (!isTransient) flushSync(dirname(path));
+}
+function flushSync(path) {
+	let file;
+	try {
+		file = fs.openSync(path, "r");
+		fs.fsyncSync(file);
+	} catch (error) {
+		if (!CANNOT_SYNC.includes(codeOf(error))) throw error;
+	} finally {
+		if (file !== void 0) fs.closeSync(file);
+	}
+}
+// src/client/make-folder.ts
 init_error_code();
 function makeFolder(path) {
 	const missing = [];
@@ -282,6 +319,7 @@ function makeOne(folder) {
 	} catch (error) {
 		if (codeOf(error) !== "EEXIST" || statOf(folder)?.isDirectory() !== true) throw error;
 	}
+	flushSync(dirname(folder));
 }
 // src/client/save-file.ts
 init_error_code();
@@ -308,25 +346,12 @@ function contentOf(path) {
 		throw error;
 	}
 }
-function writePrivate(path, content) {
-	writing(path, () => replaceFile(path, Buffer.from(content)));
+function writePrivate(path, content, options) {
+	writing(path, () => createFile(path, content, options));
 }
-function replaceFile(path, content, like) {
+function createFile(path, content, options) {
 	makeFolder(dirname(path));
-	const temporary = `${path}.${randomUUID().slice(0, 8)}.tmp`;
-	const file = fs.openSync(temporary, "wx", 384);
-	try {
-		fs.writeFileSync(file, content);
-		fs.fchmodSync(file, like?.mode ?? 384);
-		if (like !== void 0) {
-			fs.fchownSync(file, like.uid, like.gid);
-			fs.fsyncSync(file);
-		}
-		fs.renameSync(temporary, path);
-	} finally {
-		fs.closeSync(file);
-		fs.rmSync(temporary, { force: true });
-	}
+	writeWholeSync(path, content, options);
 }
 // src/base/error-message.ts
 function errorMessage(error) {
@@ -442,15 +467,15 @@ async function openTunnel(proxy, url, signal) {
 // src/client/open-request.ts
 init_once();
 init_config();
+const POOL = {
+	keepAlive: true,
+	timeout: 5e3
+};
+const plainAgent = once$1(() => new nodeHttp.Agent(POOL));
+const secureAgent = once$1(async () => new (await (import("node:https"))).Agent(POOL));
 const systemTrust = once$1(async () => {
 	const { systemCertificates } = await Promise.resolve().then(() => (init_system_ca(), system_ca_exports));
-	return {
-		secureContext: (await import("node:tls")).createSecureContext({ ca: systemCertificates() }),
-		agent: new (await (import("node:https"))).Agent({
-			keepAlive: true,
-			timeout: 5e3
-		})
-	};
+	return { secureContext: (await import("node:tls")).createSecureContext({ ca: systemCertificates() }) };
 });
 async function openRequest(url, options, ca) {
 	if (url.protocol === "http:") return await openPlain(url, options, proxyFor(url, processEnv()));
@@ -466,7 +491,10 @@ async function tlsOptions(url, ca, signal) {
 		ca,
 		allowPartialTrustChain: true
 	};
-	if (proxy === void 0) return trust;
+	if (proxy === void 0) return {
+		...trust,
+		agent: await secureAgent()
+	};
 	const { connect } = await import("node:tls");
 	const socket = await openTunnel(proxy, url, signal);
 	const host = hostOf(url);
@@ -482,7 +510,10 @@ async function tlsOptions(url, ca, signal) {
 	};
 }
 async function openPlain(url, options, proxy) {
-	if (proxy === void 0) return nodeHttp.request(url, options);
+	if (proxy === void 0) return nodeHttp.request(url, {
+		...options,
+		agent: plainAgent()
+	});
 	if (proxy.protocol === "https:") {
 		const socket = await openTunnel(proxy, url, options.signal);
 		return nodeHttp.request(url, {
@@ -498,7 +529,8 @@ async function openPlain(url, options, proxy) {
 	return nodeHttp.request(proxy.origin, {
 		...options,
 		path: url.href,
-		headers
+		headers,
+		agent: plainAgent()
 	});
 }
 // src/client/transport.ts
@@ -1765,7 +1797,7 @@ const BAD_CONDITION = /^((Ready|Available|Synced|Healthy|Accepted|Programmed|Pod
 const fields = (value) => isRecord(value) ? value : {};
 const each = (value) => Array.isArray(value) ? value.filter(isRecord) : [];
 const texts = (separator, ...parts) => parts.filter((part) => typeof part === "string" && part !== "").join(separator);
-const nameOf = ({ namespace, name }) => texts("/", namespace, name);
+const nameOf$1 = ({ namespace, name }) => texts("/", namespace, name);
 function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 	const events = lastEvents(each(resources["events"]));
 	const troubled = Object.entries(resources).reverse().flatMap(([kind, objects]) => each(objects).flatMap((object) => {
@@ -1787,7 +1819,7 @@ function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 		const words = kind === "pods" ? lastWords(status, metadata, logs) : void 0;
 		return {
 			kind,
-			name: nameOf(metadata),
+			name: nameOf$1(metadata),
 			why: texts(": ", why, ...words ?? cause)
 		};
 	});
@@ -1811,7 +1843,7 @@ function unfinishedJobs(pods, logs) {
 		const { namespace, name, ownerReferences } = fields(metadata);
 		const job = each(ownerReferences).find(({ kind }) => kind === "Job");
 		const line = logs.findLast((one) => one.namespace === namespace && one.pod === name)?.text.trim().split("\n").at(-1);
-		return job ? texts(": its log ends with: ", `not finished: jobs ${nameOf({
+		return job ? texts(": its log ends with: ", `not finished: jobs ${nameOf$1({
 			...job,
 			namespace
 		})}`, line) : [];
@@ -1859,7 +1891,7 @@ function lastEvents(events) {
 }
 function describeWarning({ involvedObject, reason, message }) {
 	const about = fields(involvedObject);
-	return texts(": ", "warning", texts(" ", about["kind"], nameOf(about)), reason, message);
+	return texts(": ", "warning", texts(" ", about["kind"], nameOf$1(about)), reason, message);
 }
 // src/cli/leases/unpack-diagnostics.ts
 init_error_code();
@@ -1914,7 +1946,7 @@ function writeBundle(folder, files, force) {
 	const standing = force ? void 0 : targets.find(({ path }) => lstatOf(path) !== void 0);
 	if (standing !== void 0) throw alreadyThere(standing.path);
 	for (const inside of new Set(targets.map(({ path }) => dirname(path)))) makeOwnFolder(inside);
-	for (const { path, content } of targets) force ? writePrivate(path, content) : writeNew(path, content);
+	for (const { path, content } of targets) force ? writePrivate(path, content, { isTransient: true }) : writeNew(path, content);
 	return targets.map(({ path }) => path);
 }
 function makeOwnFolder(folder) {
@@ -2161,26 +2193,53 @@ function countLines(text) {
 	for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
 	return count;
 }
+// src/net/shown-path.ts
+const NOT_SHOWN = "(not shown, because it looks like a secret)";
+const UNLIKE_A_NAME = /\p{Cc}|https?:|[a-z0-9]{16}|[0-9a-f]{8}(-[0-9a-f]{4}){3}/iu;
+const isRandomWord = (word) => [
+	/[a-z]/,
+	/[A-Z]/,
+	/\d/
+].every((kind) => kind.test(word));
+const looksLikeSecret = (text) => UNLIKE_A_NAME.test(text) || (text.match(/[a-z0-9]{8,}/gi) ?? []).some(isRandomWord);
+function shownPath(path, cwd = ".") {
+	const whole = resolve(cwd, path);
+	let existing = whole;
+	while (!existsSync(existing) && dirname(existing) !== existing) existing = dirname(existing);
+	return looksLikeSecret(whole.slice(existing.length)) ? NOT_SHOWN : path;
+}
 // src/client/user-file.ts
+init_error_code();
 init_size_limits();
 init_bounded_read();
 function tooLarge(what, maxBytes, fix = "check that it is the right file") {
 	return new KobeError("config", `${what} is ${overTheLimit(maxBytes)}`, { fix });
 }
 const STDIN = 0;
+const nameOf = (flag, path) => [flag, path === "-" ? "stdin" : path].filter(Boolean).join(" ");
+function unreadable(path, { flag, cwd }, cause) {
+	const shown = shownPath(path, cwd);
+	const details = shown === path ? {
+		why: errorMessage(cause),
+		fix: "check the path and its permissions",
+		cause
+	} : {
+		why: codeOf(cause),
+		fix: "give the path of a file, and not its content"
+	};
+	return new KobeError("config", `${nameOf(flag, shown)} cannot be read`, details);
+}
 function readUserFile(path, { flag, cwd = ".", maxBytes = MAX_FILE_BYTES } = {}) {
-	const name = [flag, path === "-" ? "stdin" : path].filter(Boolean).join(" ");
+	const name = nameOf(flag, path);
 	let bytes;
 	try {
 		bytes = readBoundedFile(path === "-" ? STDIN : resolve(cwd, path), maxBytes);
 	} catch (cause) {
 		if (isTooLarge(cause)) throw tooLarge(name, maxBytes);
-		const why = cause instanceof Error ? cause.message : void 0;
-		throw new KobeError("config", `${name} cannot be read`, {
-			why,
-			fix: "check the path and its permissions",
-			cause
-		});
+		throw unreadable(path, {
+			flag,
+			cwd
+		}, cause);
 	}
 	const text = decodeText(bytes).text.replace(/\r\n?/g, "\n");
 	if (path !== "-" || text.trim() !== "") return {
@@ -2736,11 +2795,10 @@ async function releaseLease(api, id, signal, { reason, job, isQueued } = {}) {
 		job,
 		if_phase: isQueued ? "Pending" : void 0
 	});
-	const input = {
+	return await api.call("releaseLease", {
 		params: { id },
 		query
-	};
-	return await api.call("releaseLease", input, {
+	}, {
 		...RELEASE_OPTIONS,
 		signal
 	}).then(() => true).catch(ignoreError(isNotFound)) ?? false;

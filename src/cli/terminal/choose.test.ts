@@ -65,6 +65,28 @@ describe.each([
   })
 })
 
+test.each([
+  ['node rotate demo', `${ROTATE}/plan`, ROTATE],
+  ['node rollout demo --restart', 'POST /v1/clusters/demo/plan', CREATE],
+])('a yes to %s holds only for the plan that was shown', async (line, plan, start) => {
+  bench.answers[plan] = json(200, { ...PLAN, forcesDrainAfter: '5m', digest: 'shown' })
+  bench.answers[start] = json(409, { error: 'The plan has changed', reason: 'plan_changed' })
+  expect(await onTerminal(line, 'y')).toMatchObject({ code: 11, stderr: expect.stringContaining('read its new plan') })
+  expect(bench.bodyOf(start)).toMatchObject({ planDigest: 'shown' })
+})
+
+test.each([
+  ['1', 'lease-aaaaaaaaaaaa', null],
+  ['2', 'lease-bbbbbbbbbbbb', 'Pending'],
+])('release of row %s of its question holds only for the phase that was shown', async (answer, id, ifPhase) => {
+  bench.answers['GET /v1/leases'] = json(200, [
+    { id: 'lease-aaaaaaaaaaaa', profile: 'ci', phase: 'Bound' },
+    { id: 'lease-bbbbbbbbbbbb', profile: 'ci', phase: 'Pending' },
+  ])
+  await bench.kobeWith({ ask: async () => answer }, 'release')
+  expect(bench.sent(`DELETE /v1/leases/${id}`).map(({ query }) => query.get('if_phase'))).toEqual([ifPhase])
+})
+
 test.each(['cluster start demo', 'node rotate demo', 'node rollout demo'])('%s does not ask', async (line) => {
   expect(await onTerminal(line, 'n')).toMatchObject({ code: 0, questions: 0, started: 1 })
 })

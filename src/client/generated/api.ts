@@ -3151,7 +3151,7 @@ export type Overview = {
      *
      * Items: One verb.
      */
-    may: 'cancel'[]
+    may: ('cancel' | 'stopWaiting')[]
   }[]
   /**
    * The nodes of `cluster`.

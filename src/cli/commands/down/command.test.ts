@@ -164,3 +164,19 @@ test('a stop that keeps its registered clusters does not ask', async () => {
   writeSettings({ leases: [], nodeWork: { clusters: ['prod'], operations: [] } })
   expect(await bench.kobeWith({ ask: async () => 'n' }, 'down')).toMatchObject({ code: 0, stderr: '' })
 })
+
+test('a yes does not cover a lease that was granted while the question was open', async () => {
+  const hold = (...ids: string[]): void => {
+    const leases = ids.map((id) => ({ id, holder: 'ann', pool: 'ci', expiresAt: '2099-01-01T00:00:00Z' }))
+    writeFileSync(join(bench.dir, '.kobe', 'settings.json'), JSON.stringify({ leases }))
+  }
+  hold('lease-old')
+  const answers = ['y', 'n']
+  const ask = async (): Promise<string> => {
+    hold('lease-old', 'lease-new')
+    return answers.shift() ?? ''
+  }
+  const { code, stderr } = await bench.kobeWith({ ask }, 'down', '--purge')
+  expect(stderr).toMatch(/This has changed while you were asked.*lease-new/s)
+  expect([code, answers, existsSync(join(bench.dir, '.kobe'))]).toEqual([1, [], true])
+})
