@@ -11,12 +11,13 @@ import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/ma
 import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type ManagedClusterPlan, planManagedCluster } from '../../core/nodes/cluster/plan-managed-cluster.ts'
+import { outagePollMs } from '../../core/nodes/gaps/lasting-gaps.ts'
 import type { ManagedClusterObserved } from '../../core/nodes/model.ts'
 import { hasAftermath, planAftermath, planGapRecords } from '../../core/nodes/rotation/aftermath.ts'
 import { stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
-import { splitKey } from '../../kube/object-key.ts'
+import { objectKey, splitKey } from '../../kube/object-key.ts'
 import { prunedFields, StatusPrunedError } from '../../kube/pruned-status.ts'
 import { writeStatus } from '../../kube/write-status.ts'
 import type { ControllerDeps } from '../deps.ts'
@@ -49,6 +50,7 @@ const OLDER_CRD_MS = 60_000
 export function createClusterController(deps: ControllerDeps): Controller {
   const notes = createNotePublisher(deps.recorder, deps.log)
   const throttle = createStatusThrottle(deps.clock, STATUS_INTERVAL_MS)
+  const podsSeenAt = new Map<string, number>()
   let reportsHealthFrom = 0
 
   async function reconcile(cluster: ManagedCluster, key: string): Promise<ReconcileResult> {
@@ -58,7 +60,7 @@ export function createClusterController(deps: ControllerDeps): Controller {
     const observed = { ...seen.facts, cluster, operations, healthReports }
     const deletion = await reconcileFinalizer(deps, observed, seen)
     if (deletion === 'changed') return {}
-    if (await settleAftermath(deps, observed)) return {}
+    if (await settleAftermath(deps, observed, podsSeenAt)) return {}
     const plan = await planCluster(deps, observed, deletion?.message)
     notes.publish(cluster, [...plan.notes, ...(await keepHooks(cluster, seen))])
     await trimHistory(deps, operations)
@@ -68,6 +70,7 @@ export function createClusterController(deps: ControllerDeps): Controller {
         deletion ? DELETION_MS : SCAN_MS,
         writeInMs,
         hasJustFailed(healthReports, deps.clock.now()) ? RECHECK_MS : undefined,
+        outagePollMs(operations, deps.clock.now()),
         plan.requeueAfterMs,
         deps.providerLinks.of(cluster)?.pollInMs,
       ),
@@ -108,6 +111,7 @@ export function createClusterController(deps: ControllerDeps): Controller {
     reconcile,
     async forget(key) {
       for (const memory of [notes, throttle, deps.health, deps.providerLinks]) memory.forget(key)
+      podsSeenAt.delete(key)
       await deps.sessions.forget(key)
       return { requeueAfterMs: await forgetOrphans(deps, operationsOf(deps, splitKey(key))) }
     },
@@ -119,14 +123,24 @@ export function createClusterController(deps: ControllerDeps): Controller {
  * removes recovered workloads from `status.damage`. Returns true if it wrote the cluster's status, which triggers the next
  * reconcile.
  */
-async function settleAftermath(deps: ControllerDeps, observed: ManagedClusterObserved): Promise<boolean> {
+async function settleAftermath(
+  deps: ControllerDeps,
+  observed: ManagedClusterObserved,
+  podsSeenAt: Map<string, number>,
+): Promise<boolean> {
   const { cluster } = observed
   if (isDeleting(cluster) || !hasAftermath(observed)) return false
   const seen = await observeCluster(deps, cluster)
   const now = deps.clock.now()
   const withPods = { ...seen.facts, cluster, capabilities: capabilitiesOf(seen), freezes: [] }
-  for (const { operation, status } of planGapRecords(withPods, observed.operations, now))
+  for (const { operation, status } of planGapRecords(
+    withPods,
+    observed.operations,
+    now,
+    podsSeenAt.get(objectKey(cluster)),
+  ))
     await writeStatus(deps.client, deps.caches.operations, operation, status)
+  if (seen.facts.scheduling !== undefined) podsSeenAt.set(objectKey(cluster), now)
   const { damage, writes } = planAftermath(withPods, now)
   for (const write of writes)
     if (seen.session) await patchNode(seen.session, write, changeOf(marksOf(cluster), write, now))

@@ -35,8 +35,14 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
   const look = (name: string) => lookAt(tab, name)
   const merge = (body: object) => ({ type: 'merge', body }) as const
   const operations = async () => (await stage.api.call('listOperations', {})).operations
-  const hasSucceeded = () =>
-    until('the last operation has succeeded', async () => (await operations())[0]?.phase === 'Succeeded', PATIENCE_MS)
+  async function hasSucceeded(): Promise<void> {
+    await until(
+      'the last operation has succeeded',
+      async () => (await operations())[0]?.phase === 'Succeeded',
+      PATIENCE_MS,
+    )
+    await until('the cluster is free', async () => !(await stage.client.get(MANAGED_CLUSTERS, DEMO)).status?.operation)
+  }
 
   const DOWN = 'Down: Deployment default/api, for'
   const podsOfApi = async () =>

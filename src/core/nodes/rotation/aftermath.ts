@@ -48,13 +48,15 @@ export function planGapRecords(
   observed: Omit<NodesObserved, 'operation'>,
   operations: readonly NodeOperation[],
   now: number,
+  lookedAt: number | undefined,
 ): { readonly operation: NodeOperation; readonly status: NodeOperationStatus }[] {
   const facts = dryRun(observed, { type: 'Rollout' }, now)
   const { cluster } = observed
   // While an operation runs, it records new gaps itself.
   const last = lockOf(cluster) === undefined ? cluster.status?.lastOperation : undefined
   return operations.filter(hasEnded).flatMap((operation) => {
-    const gaps = followedGaps(facts, operation, operation.metadata.uid === last?.uid ? remainingDamage(facts) : [])
+    const damage = operation.metadata.uid === last?.uid ? remainingDamage(facts) : []
+    const gaps = followedGaps(facts, operation, damage, lookedAt)
     return gaps === undefined ? [] : { operation, status: { ...operation.status, gaps } }
   })
 }
