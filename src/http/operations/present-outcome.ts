@@ -23,13 +23,17 @@ export function presentStatus(operation: NodeOperation, cluster: ManagedCluster 
   const { gaps, result, finishedAt = '' } = status
   if (cluster === undefined || gaps === undefined || !hasEnded(operation)) return status
   const down = namesOfOngoingGaps(gaps)
+  const endedAt = Date.parse(finishedAt)
+  const over = omitUndefined<GapRecord>({ ...gaps, items: gaps.items?.filter(({ ongoing }) => !ongoing) })
   const present = new Map<string, string | undefined>([
     [DOWN, down.length === 0 ? undefined : DOWN + named(down)],
-    ...describeGaps(gaps, Date.parse(finishedAt)).map((sentence) => [titleOf(sentence), sentence] as const),
+    // Only the gaps that are over get a length, because that of an ongoing gap would be out of date at once.
+    ...describeGaps(gaps, endedAt).map((sentence) => [titleOf(sentence), undefined] as const),
+    ...describeGaps(over, endedAt).map((sentence) => [titleOf(sentence), sentence] as const),
   ])
   // The cluster's cache may lag, and still show this operation's lock instead of the damage that it has left.
   if (cluster.status?.operation?.uid !== operation.metadata.uid)
-    present.set(`${NOT_RECOVERED}: `, describeDamage(cluster))
+    present.set(`${NOT_RECOVERED}: `, describeDamage(operation, cluster))
   const retold = (text: string | undefined): string | undefined =>
     text
       ?.split('. ')
@@ -43,10 +47,10 @@ export function presentStatus(operation: NodeOperation, cluster: ManagedCluster 
   })
 }
 
-/** While another operation runs, the damage is not kept up to date, and that operation says itself what it waits for. */
-function describeDamage({ status }: ManagedCluster): string | undefined {
-  const { operation: lock, damage } = status ?? {}
-  return lock === undefined && damage?.length
+/** Only the cluster's last operation names the damage, because a later one may have caused it, and says so itself. */
+function describeDamage({ metadata }: NodeOperation, { status }: ManagedCluster): string | undefined {
+  const { operation: lock, lastOperation, damage } = status ?? {}
+  return lock === undefined && lastOperation?.uid === metadata.uid && damage?.length
     ? `${NOT_RECOVERED}: ${damage.map(({ name }) => name).join('; ')}`
     : undefined
 }

@@ -125,6 +125,8 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
     await tab.see(/^Succeeded$/)
     await tab.see(DOWN)
     await look('gone-back-while-down')
+    // The earlier operations neither take on this damage, nor repeat a length that has stopped growing.
+    expect(await shownText()).not.toMatch(/Not recovered|so far/)
     expect(await status()).toContain('Down: Deployment default/api')
     await breakApi(null)
     await tab.see('Was down: Deployment default/api, for')
