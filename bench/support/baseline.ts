@@ -1,9 +1,10 @@
 /** The sources of a commit, beside this checkout and with its packages and tools. */
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 
 const ROOT = join(import.meta.dirname, '..', '..')
 
@@ -25,6 +26,7 @@ export function openBaseline(name: string): Baseline {
   git('archive', '--format=tar', '-o', archive, commit)
   execFileSync('tar', ['-xf', archive, '-C', root], { stdio: ['ignore', 'ignore', 'inherit'] })
   symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'))
+  restoreDefaultSpawn(root)
   mkdirSync(join(root, '.cache'))
   symlinkSync(join(ROOT, '.cache', 'tools'), join(root, '.cache', 'tools'))
   const remove = (): void => {
@@ -33,6 +35,15 @@ export function openBaseline(name: string): Baseline {
     for (const path of [bundles, folder]) rmSync(path, { recursive: true, force: true })
   }
   return { root, commit, remove }
+}
+
+/** Kobe 0.9.0 and earlier import the default export of cross-spawn, which this checkout's version no longer has. */
+function restoreDefaultSpawn(root: string): void {
+  const folder = join(root, 'src', 'node_modules', 'cross-spawn')
+  const current = JSON.stringify(fileURLToPath(import.meta.resolve('cross-spawn')))
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', exports: './index.js' }))
+  writeFileSync(join(folder, 'index.js'), `export { spawn, spawn as default } from ${current}\n`)
 }
 
 /** Lets a checkout run as it does after its setup. */

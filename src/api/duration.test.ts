@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { formatDuration, parseDuration } from './duration.ts'
 import { DURATION } from './field.ts'
@@ -48,8 +48,8 @@ describe('parseDuration', () => {
     expect(parseDuration(text)).toBeUndefined()
   })
 
-  it('reads back what formatDuration wrote', () => {
-    fc.assert(
+  it('reads back what formatDuration wrote', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 365 * 24 * 3600 }), (seconds) => {
         expect(parseDuration(formatDuration(seconds * S))).toBe(seconds * S)
       }),
@@ -57,10 +57,10 @@ describe('parseDuration', () => {
     )
   })
 
-  it('accepts what the schema accepts, up to 365 days', () => {
+  it('accepts what the schema accepts, up to 365 days', async () => {
     const part = fc.tuple(fc.nat(9), fc.constantFrom('m', 's', 'w', '.', '.0', '')).map(([n, unit]) => `${n}${unit}`)
     const texts = fc.array(part, { maxLength: 4 }).map((parts) => parts.join(''))
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         expect(parseDuration(text) !== undefined).toBe(new RegExp(DURATION).test(text))
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { canonicalJson } from './canonical-json.ts'
 
@@ -22,8 +22,8 @@ describe('canonicalJson', () => {
     expect(canonicalJson(left)).not.toBe(canonicalJson(right))
   })
 
-  test('is stable under parsing and is what JSON.parse can read (seed 1)', () => {
-    fc.assert(
+  test('is stable under parsing and is what JSON.parse can read (seed 1)', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const text = canonicalJson(value)
         expect(canonicalJson(JSON.parse(text))).toBe(text)

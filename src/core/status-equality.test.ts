@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { canonicalJson } from '../base/canonical-json.ts'
 import { sameStatus } from './status-equality.ts'
@@ -18,8 +18,8 @@ describe('sameStatus', () => {
     expect(sameStatus(left, right)).toBe(same)
   })
 
-  test('agrees with the canonical text (seed 3)', () => {
-    fc.assert(
+  test('agrees with the canonical text (seed 3)', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (left, right) => {
         expect(sameStatus(left, JSON.parse(JSON.stringify(left)))).toBe(true)
         expect(sameStatus(left, right)).toBe(canonicalJson(left) === canonicalJson(right))

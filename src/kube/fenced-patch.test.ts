@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
 import { CONFIG_MAPS } from '../api/builtin/core.ts'
@@ -39,11 +39,11 @@ describe('a merge diff', () => {
     expect(mergeDiff(from, to)).toEqual(expected)
   })
 
-  it('applied to the first value gives the second, for any two values; and there is none for equal ones', () => {
+  it('applied to the first value gives the second, for any two values; and there is none for equal ones', async () => {
     const leaf = fc.oneof(fc.integer(), fc.string(), fc.boolean(), fc.array(fc.integer(), { maxLength: 3 }))
     const key = fc.constantFrom('a', 'b', 'c')
     const value = fc.dictionary(key, fc.oneof(leaf, fc.dictionary(key, fc.oneof(leaf, fc.dictionary(key, leaf)))))
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, (from, to) => {
         const patch = mergeDiff(from, to)
         expect(apply(from, patch ?? {})).toEqual(to)

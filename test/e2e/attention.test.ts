@@ -98,7 +98,7 @@ describe.runIf(needs('chromium'))('what needs a person', { timeout: 2 * PATIENCE
       metadata,
       spec: { ...spec, connection: { kubeconfigSecretRef: { name: 'far' }, endpoints: [] } },
     })
-    await expect.poll(listed, POLL).toEqual(TITLES.toSorted())
+    await expect.poll(() => listed(), POLL).toEqual(TITLES.toSorted())
     const [status, doctor] = await Promise.all([kobe.cli('status'), kobe.cli('doctor')])
     say(status.stdout, status.stderr, doctor.stdout, await kobe.cliOk('explain', 'pool', 'shop'))
     expect([status.code, doctor.code]).toEqual([0, 13])
@@ -142,7 +142,7 @@ describe.runIf(needs('chromium'))('what needs a person', { timeout: 2 * PATIENCE
     for (const { command } of attention)
       if (/unfreeze|quarantine/.test(command)) await kobe.cliOk(...command.split(' ').slice(1))
     await expect.poll(async () => (await operation()).phase, POLL).toBe('Succeeded')
-    await expect.poll(listed, POLL).toEqual([])
+    await expect.poll(() => listed(), POLL).toEqual([])
     await expect.poll(onPage, POLL).toEqual([])
     expect(await kobe.cliOk('status')).toMatch(/^Endpoint/)
   })

@@ -5,7 +5,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import spawn from 'cross-spawn'
+import { spawn } from 'cross-spawn'
 import { formatDuration } from '../../api/duration.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { processEnv } from '../../config.ts'

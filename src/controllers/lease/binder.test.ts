@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import { aLease, aLeased, aPool, aReady, HASH_A, HASH_B, SECOND, T0 } from '../../../test/support/fixtures/builders.ts'
@@ -76,7 +76,7 @@ describe('the binder', () => {
     expect([1, 2].map((n) => memberOf(waiting(n)))).toEqual([undefined, 'uid-2'])
   })
 
-  test('hands members out best first, after any changes of members and template', () => {
+  test('hands members out best first, after any changes of members and template', async () => {
     const aMember = fc
       .record({ n: fc.integer({ min: 1, max: 12 }), free: fc.boolean(), isA: fc.boolean(), second: fc.nat({ max: 3 }) })
       .map(({ n, free, isA, second }) => {
@@ -99,6 +99,6 @@ describe('the binder', () => {
         for (const lease of queue) binder.forget(lease)
       }
     })
-    fc.assert(property, { seed: 11, numRuns: 100 })
+    await fc.assert(property, { seed: 11, numRuns: 100 })
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { AccessPolicy, AccessPolicyInput } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterLease, Requester } from '../../api/v1alpha1/cluster-lease.ts'
@@ -99,7 +99,7 @@ const rules = fc.array(
 const claims = fc.record({ team: fc.oneof(value, fc.uniqueArray(value)), user: value }, { requiredKeys: [] })
 
 describe('a lease', () => {
-  test('is granted what its requester would be granted on a new request, however the policy has changed', () => {
+  test('is granted what its requester would be granted on a new request, however the policy has changed', async () => {
     // Both policies match on every claim name, because a lease records only the claims that a rule used when it was created.
     const askForBoth: Rules = CLAIMS.map((claim) => ({
       match: { claim, value: 'nobody' },
@@ -123,7 +123,7 @@ describe('a lease', () => {
         }
       }
     })
-    fc.assert(judge, { numRuns: 300, seed: 7 })
+    await fc.assert(judge, { numRuns: 300, seed: 7 })
   })
 })
 

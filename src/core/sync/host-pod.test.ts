@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { guestPod, PLACE, SETTINGS, translate } from '../../../test/support/fixtures/sync.ts'
 import { meta } from '../../../test/support/fixtures/workloads.ts'
@@ -115,7 +115,7 @@ describe('what a guest must never reach', () => {
     })
   })
 
-  test('no pod of the whole schema yields a forbidden field, or a name that is not its own', () => {
+  test('no pod of the whole schema yields a forbidden field, or a name that is not its own', async () => {
     const forbidden = [
       /^\.(hostNetwork|hostPID|hostIPC|nodeName|schedulerName|serviceAccount(Name)?|priority\w*|runtimeClassName)=/,
       /^\.(overhead|resourceClaims|ephemeralContainers|tolerations|subdomain)\./,
@@ -134,7 +134,7 @@ describe('what a guest must never reach', () => {
       const leaves = leavesOf(translate(guestPod(spec as PodSpec)).pod.spec)
       expect(leaves.filter((leaf) => forbidden.some((pattern) => pattern.test(leaf)))).toEqual([])
     })
-    fc.assert(property, { numRuns: 80, seed: 7 })
+    await fc.assert(property, { numRuns: 80, seed: 7 })
     expect(seen.size).toBe(forbidden.length)
   })
 })

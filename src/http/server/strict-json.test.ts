@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ApiError } from '../errors.ts'
 import { parseStrictJson } from './strict-json.ts'
@@ -14,12 +14,12 @@ function refusal(text: string): { reason: string; field: string | undefined } | 
 }
 
 describe('parseStrictJson', () => {
-  it('reads what JSON.parse reads', () => {
+  it('reads what JSON.parse reads', async () => {
     const safe = fc.jsonValue({ depthSize: 'small' }).filter((value) => {
       const numbers = JSON.stringify(value).match(/-?\d+(\.\d+)?(e[+-]?\d+)?/gi) ?? []
       return numbers.every((text) => /[.e]/i.test(text) || Number.isSafeInteger(Number(text)))
     })
-    fc.assert(
+    await fc.assert(
       fc.property(safe, fc.constantFrom(undefined, 2), (value, indent) => {
         const text = JSON.stringify(value, null, indent)
         expect(parseStrictJson(text)).toEqual(JSON.parse(text))

@@ -63,7 +63,7 @@ async function run(plugin: ExecPlugin): Promise<Issued> {
   const interactive = console?.isInteractive === true && exec['interactiveMode'] !== 'Never'
   if (console !== undefined && !interactive && exec['interactiveMode'] === 'Always')
     throw failure(plugin, 'needs a terminal, because its interactiveMode is Always')
-  const { default: spawn } = await import('cross-spawn')
+  const { spawn } = await import('cross-spawn')
   const child = spawn(command, listOf(exec['args']).map(String), {
     env: environmentOf(plugin, interactive),
     stdio: [interactive ? 'inherit' : 'ignore', 'pipe', console ? 'inherit' : 'ignore'],

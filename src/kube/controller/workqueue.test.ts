@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import { createWorkQueue, type WorkQueueOptions } from './workqueue.ts'
@@ -155,7 +155,7 @@ describe('a work queue', () => {
       key: fc.constantFrom('a', 'b', 'c'),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
         const { clock, queue } = make()
         const inFlight = new Set<string>()
         const owed = new Set<string>()

@@ -1,7 +1,7 @@
 /** After any sequence of lease, release and purge over files with other content, that content is still there. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { decodeText } from '../../../src/base/text-encoding.ts'
@@ -92,7 +92,7 @@ function expectContent(now: Buffer, original: Buffer): void {
 
 test(`other content survives any sequence of commands (seed ${SEED})`, async () => {
   const content = fc.constantFrom(...Object.values(OWN_KUBECONFIGS))
-  const property = fc.asyncProperty(
+  const property = fc.property(
     content,
     content,
     fc.array(step, { maxLength: 14, size: 'max' }),

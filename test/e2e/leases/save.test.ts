@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS, NAMESPACES, SECRETS } from '../../../src/api/builtin/core.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
@@ -117,7 +117,7 @@ describe.runIf(needs('kubectl'))('a cluster as a file', () => {
     const texts = fc.dictionary(fc.stringMatching(/^[a-z]{1,8}$/), fc.string({ unit: 'binary' }))
     const metadata = { generateName: 'any-', namespace, labels: { any: '' } }
     const all = async () => (await cluster.list(CONFIG_MAPS, { labelSelector: 'any' })).items
-    const property = fc.asyncProperty(fc.array(fc.tuple(texts, texts, fc.boolean())), async (objects) => {
+    const property = fc.property(fc.array(fc.tuple(texts, texts, fc.boolean())), async (objects) => {
       for (const [data, annotations, isDeleted] of objects) {
         const created = await cluster.create(CONFIG_MAPS, {
           metadata: { ...metadata, annotations, finalizers: ['example.com/hold'] },

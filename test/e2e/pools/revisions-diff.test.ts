@@ -1,6 +1,6 @@
 /** `kobe pool diff` against what a running pool does once kubectl has applied the same file. */
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import {
@@ -65,7 +65,8 @@ describe.runIf(needs('kubectl'))('kobe pool diff', { timeout: 900_000 }, () => {
     const fields = Object.fromEntries(Object.entries(VALUES).map(([name, [first]]) => [name, first]))
     let member = await memberAfter(objectsOf(fields))
     let rolls = 0
-    for (const name of fc.sample(fc.constantFrom(...Object.keys(VALUES)), { numRuns: 30, seed: 1, unbiased: true })) {
+    const names = await fc.sample(fc.noBias(fc.constantFrom(...Object.keys(VALUES))), { numRuns: 30, seed: 1 })
+    for (const name of names) {
       const values = VALUES[name]!
       fields[name] = values[(values.indexOf(fields[name]) + 1) % values.length]
       const objects = objectsOf(fields).slice(0, name === 'config' ? 1 : 2)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { WorldConfig } from '../../explore/pools/config.ts'
 import { EDITS, editPool } from '../../explore/pools/disturbances.ts'
@@ -75,20 +75,16 @@ describe('pools in which anything happens in any order', () => {
     'I1 to I9, I12 and I14 hold in every step, and the desired state is reached after it (seed %i)',
     async (seed) => {
       await fc.assert(
-        fc.asyncProperty(
-          anyPool,
-          fc.array(fc.nat(10_000), { minLength: 20, maxLength: 120 }),
-          async (config, choices) => {
-            const { world, way, wrong } = await walk(config, choices)
-            expect(wrong, way.join('\n')).toEqual([])
-            const model = poolModel(config)
-            const labels: string[] = []
-            const rested = await undisturbed(calm(world), (label) => labels.push(label))
-            expect(model.violations(rested), [...way, '--', ...labels].join('\n')).toEqual([])
-            expect(model.match(rested), [...way, '--', ...labels].join('\n')).toBe('yes')
-            expect(await model.atRest(rested), way.join('\n')).toEqual([])
-          },
-        ),
+        fc.property(anyPool, fc.array(fc.nat(10_000), { minLength: 20, maxLength: 120 }), async (config, choices) => {
+          const { world, way, wrong } = await walk(config, choices)
+          expect(wrong, way.join('\n')).toEqual([])
+          const model = poolModel(config)
+          const labels: string[] = []
+          const rested = await undisturbed(calm(world), (label) => labels.push(label))
+          expect(model.violations(rested), [...way, '--', ...labels].join('\n')).toEqual([])
+          expect(model.match(rested), [...way, '--', ...labels].join('\n')).toBe('yes')
+          expect(await model.atRest(rested), way.join('\n')).toEqual([])
+        }),
         { seed, numRuns: 60 },
       )
     },

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, test } from 'vitest'
 import {
   expectedEvents,
@@ -68,8 +68,8 @@ const TAMPERINGS: Readonly<Record<string, (events: readonly SeenEvent[], at: num
 }
 
 describe('the invariants against a history', () => {
-  it('accepts what was written, with bookmarks between', () => {
-    fc.assert(
+  it('accepts what was written, with bookmarks between', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const told = expectedEvents(history, SCOPE).flatMap((event) => [event, bookmark(revisionOf(event))])
         expect(judgeAgainstHistory(told, history, SCOPE)).toEqual([])
@@ -78,8 +78,8 @@ describe('the invariants against a history', () => {
     )
   })
 
-  it('accepts a watch with a selector that objects enter and leave', () => {
-    fc.assert(
+  it('accepts a watch with a selector that objects enter and leave', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const scope = { ...SCOPE, selects: isOn }
         const told = expectedEvents(history, scope)
@@ -90,9 +90,9 @@ describe('the invariants against a history', () => {
     )
   })
 
-  test.each(Object.entries(TAMPERINGS))('rejects %s, 200 of 200', (_name, tamper) => {
+  test.each(Object.entries(TAMPERINGS))('rejects %s, 200 of 200', async (_name, tamper) => {
     const cases = fc.tuple(histories, fc.nat()).filter(([history]) => history.length >= 4)
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([history, place]) => {
         const honest = expectedEvents(history, SCOPE)
         // At least one event follows, so that a gap is detectable.

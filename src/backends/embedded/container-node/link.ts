@@ -2,12 +2,12 @@
 
 import { performServerHandshake, type ServerHttp2Stream } from 'node:http2'
 import { connect } from 'node:net'
-import { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { NODE_CONTAINER } from '../records/member-record.ts'
 import type { NodeStart } from '../records/node-link.ts'
 import {
   AWAITED_HEADER,
+  duplexOf,
   joinStreams,
   LINK_OPTIONS,
   MAX_SILENCE_SECONDS,
@@ -26,7 +26,7 @@ export function reportAwaited(what: string): void {
 /** Answers Kobe's start request and relays its connections to the API server. `start` must resolve when the node is Ready. */
 export function serveLink(start: (settings: NodeStart) => Promise<void>): void {
   const { stdin, stdout } = process
-  const session = performServerHandshake(Duplex.from({ readable: stdin, writable: stdout }), LINK_OPTIONS)
+  const session = performServerHandshake(duplexOf(stdin, stdout), LINK_OPTIONS)
   widenWindow(session)
   stdin.prependListener('end', () => process.exit(0))
   session.on('close', () => process.exit(0))

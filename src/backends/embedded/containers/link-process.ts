@@ -10,7 +10,7 @@ import { globSync } from 'node:fs'
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
-import { Duplex, Readable, type Writable } from 'node:stream'
+import { Readable, type Writable } from 'node:stream'
 import { engineDiskFullMessage, NO_SPACE, NODE_DISK_MIB } from '../../../api/member-messages.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { tarOf } from '../../../net/tar.ts'
@@ -23,6 +23,7 @@ import { memberFile, NODE_CONTAINER } from '../records/member-record.ts'
 import type { NodeStart } from '../records/node-link.ts'
 import {
   AWAITED_HEADER,
+  duplexOf,
   joinStreams,
   LINK_OPTIONS,
   MAX_SILENCE_SECONDS,
@@ -127,7 +128,7 @@ async function main(): Promise<void> {
   for (const chunk of code) stdin.write(chunk)
   const session = connect('http://node', {
     ...LINK_OPTIONS,
-    createConnection: () => Duplex.from({ readable: stdout, writable: stdin }),
+    createConnection: () => duplexOf(stdout, stdin),
   })
   const end = (): Writable => stdin.destroy()
   session.on('error', end).on('connect', widenWindow)

@@ -4,7 +4,7 @@
  * connection to the API server.
  */
 import type { Http2Session, Http2Stream, SessionOptions } from 'node:http2'
-import type { Duplex, Readable } from 'node:stream'
+import { Duplex, type Readable, type Writable } from 'node:stream'
 import type { Pki } from '../../../pki/index.ts'
 import type { MemberRecord } from './member-record.ts'
 
@@ -19,6 +19,12 @@ export interface NodeStart {
 }
 
 export const LINK_OPTIONS: SessionOptions = { settings: { initialWindowSize: 1 << 20 }, maxSessionMemory: 1024 }
+
+/** Joins the two pipes of the link into one stream. */
+export function duplexOf(readable: Readable, writable: Writable): Duplex {
+  // Node.js accepts a pair of its own streams, but its types list only a pair of web streams.
+  return Duplex.from({ readable, writable } as never)
+}
 
 /**
  * The header in which the node names the step that its start is waiting for. It is sent in informational responses

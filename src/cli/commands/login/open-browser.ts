@@ -1,4 +1,4 @@
-import spawn from 'cross-spawn'
+import { spawn } from 'cross-spawn'
 import type { Environment } from '../../../config.ts'
 
 /** Opens a URL in the user's browser. Failures are ignored, because the caller also prints the URL. */

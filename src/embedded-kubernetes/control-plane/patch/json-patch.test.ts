@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createPatch } from 'rfc6902'
 import { describe, expect, it } from 'vitest'
 import { applyJsonPatch } from './json-patch.ts'
@@ -125,10 +125,10 @@ describe('applyJsonPatch', () => {
     expect(() => applyJsonPatch({ a: { x: 'y'.repeat(1000) } }, doubling)).toThrow(/accumulated size increase of copy/)
   })
 
-  it('applies the difference of any two documents', () => {
+  it('applies the difference of any two documents', async () => {
     const value = fc.jsonValue({ maxDepth: 3 })
     const document = fc.dictionary(fc.string(), value)
-    fc.assert(
+    await fc.assert(
       fc.property(document, document, (from, to) => {
         expect(applyJsonPatch(from, createPatch(from, to))).toEqual(to)
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { applyMergePatch } from './merge-patch.ts'
 import { PatchError } from './patch-error.ts'
@@ -57,9 +57,9 @@ describe('applyMergePatch', () => {
     expect(() => applyMergePatch({}, patch)).toThrow(PatchError)
   })
 
-  it('is idempotent, and nothing changes with an empty patch', () => {
+  it('is idempotent, and nothing changes with an empty patch', async () => {
     const document = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 }))
-    fc.assert(
+    await fc.assert(
       fc.property(document, document, (doc, patch) => {
         const once = applyMergePatch(doc, patch)
         expect(applyMergePatch(once, patch)).toEqual(once)

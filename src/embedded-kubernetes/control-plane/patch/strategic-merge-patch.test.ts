@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { REF_PREFIX, resolveBuiltin } from '../builtin/schemas.ts'
 import { noReferences } from '../schema/resolve-schema.ts'
@@ -208,7 +208,7 @@ describe('applyStrategicMergePatch', () => {
     expect(() => patched({}, patch)).toThrow(PatchError)
   })
 
-  it('changes nothing when a patch is applied again, or is the document itself', () => {
+  it('changes nothing when a patch is applied again, or is the document itself', async () => {
     const name = fc.constantFrom('a', 'b', 'c')
     const list = fc.uniqueArray(fc.record({ name, image: fc.constantFrom('1', '2') }), {
       selector: (item) => item.name,
@@ -222,7 +222,7 @@ describe('applyStrategicMergePatch', () => {
       },
       { requiredKeys: [] },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(document, document, (doc, patch) => {
         const once = patched(doc, patch)
         expect(patched(once, patch)).toEqual(once)

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { builtinResources } from '../builtin/index.ts'
 import { decodeProtobuf } from './decode.ts'
@@ -209,7 +209,7 @@ describe('hostile bodies are refused with an error', () => {
     expect(() => decodeProtobuf(deep(60))).not.toThrow()
   })
 
-  test('any truncation and any changed byte gives an object or a ProtobufError', () => {
+  test('any truncation and any changed byte gives an object or a ProtobufError', async () => {
     const bodies = captured.map(({ body }) => Buffer.from(body, 'base64'))
     const property = fc.property(
       fc.constantFrom(...bodies),
@@ -227,6 +227,6 @@ describe('hostile bodies are refused with an error', () => {
         }
       },
     )
-    fc.assert(property, { numRuns: 2000, seed: 7 })
+    await fc.assert(property, { numRuns: 2000, seed: 7 })
   })
 })

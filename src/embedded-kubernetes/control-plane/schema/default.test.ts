@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { applyDefaults } from './default.ts'
 import { noReferences } from './resolve-schema.ts'
@@ -74,9 +74,9 @@ describe('applyDefaults', () => {
     expect(JSON.stringify(value)).toBe('{"__proto__":4,"constructor":4,"replicas":2}')
   })
 
-  it('changes nothing when applied again', () => {
+  it('changes nothing when applied again', async () => {
     const value = fc.dictionary(fc.constantFrom(...Object.keys(SCHEMA.properties!)), fc.jsonValue({ maxDepth: 3 }))
-    fc.assert(
+    await fc.assert(
       fc.property(value, (input) => {
         const once = defaulted(structuredClone(input) as Record<string, unknown>)
         expect(defaulted(structuredClone(once) as Record<string, unknown>)).toEqual(once)

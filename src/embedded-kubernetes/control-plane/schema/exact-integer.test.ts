@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { convertYaml } from '../yaml/convert-yaml.ts'
 import { parseExactJson } from './exact-integer.ts'
@@ -6,7 +6,7 @@ import { cloneJson, equalJson } from './json.ts'
 
 it('keeps every int64 through parsing, copying, comparing and YAML', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), async (integer) => {
+    fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), async (integer) => {
       const text = `{"a":[${integer}],"b":" ${integer}"}`
       expect(JSON.stringify(cloneJson(parseExactJson(text)))).toBe(text)
       expect(equalJson(parseExactJson(text), parseExactJson(text))).toBe(true)

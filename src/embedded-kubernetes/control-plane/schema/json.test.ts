@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { canonicalJson, cloneJson, equalJson, isDeeperThan, own, setOwn } from './json.ts'
 
@@ -22,8 +22,8 @@ describe('JSON values', () => {
     expect(Object.getPrototypeOf(object)).toBe(Object.prototype)
   })
 
-  it('are copied, compared and keyed by content', () => {
-    fc.assert(
+  it('are copied, compared and keyed by content', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (left, right) => {
         const same = canonicalJson(left) === canonicalJson(right)
         expect(equalJson(left, right)).toBe(same)

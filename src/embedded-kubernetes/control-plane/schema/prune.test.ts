@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { atOnce } from '../../../base/steps.ts'
 import { pruneInSteps, pruneUnknown } from './prune.ts'
@@ -92,7 +92,7 @@ describe('pruneUnknown', () => {
     expect(JSON.stringify(value)).toBe('{"spec":{}}')
   })
 
-  it('leaves nothing that a closed schema would call forbidden', () => {
+  it('leaves nothing that a closed schema would call forbidden', async () => {
     const closed = object({
       spec: object(
         { a: text, b: object({ c: text }, { additionalProperties: false }) },
@@ -102,7 +102,7 @@ describe('pruneUnknown', () => {
     const open = object({ spec: object({ a: text, b: object({ c: text }) }) })
     const key = fc.constantFrom('a', 'b', 'c', 'd', '__proto__')
     const spec = fc.dictionary(key, fc.oneof(fc.string(), fc.dictionary(key, fc.jsonValue())))
-    fc.assert(
+    await fc.assert(
       fc.property(spec, (generated) => {
         const value = JSON.parse(JSON.stringify({ spec: generated }))
         pruneUnknown(open, value, noReferences)

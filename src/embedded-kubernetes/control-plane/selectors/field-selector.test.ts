@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fieldSelectorMatches, fieldValue, parseFieldSelector } from './field-selector.ts'
 import { SelectorError } from './selector-error.ts'
@@ -32,8 +32,8 @@ describe('parseFieldSelector', () => {
     expect(() => parseFieldSelector(text)).toThrow(new SelectorError(message))
   })
 
-  it('reads back any escaped value', () => {
-    fc.assert(
+  it('reads back any escaped value', async () => {
+    await fc.assert(
       fc.property(fc.string(), (value) => {
         expect(parseFieldSelector(`a=${value.replace(/[\\,=]/g, '\\$&')}`)).toEqual([
           { path: 'a', equals: true, value },

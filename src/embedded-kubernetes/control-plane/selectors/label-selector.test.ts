@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseLabelSelector } from './label-selector.ts'
 import { SelectorError } from './selector-error.ts'
@@ -78,7 +78,7 @@ describe('parseLabelSelector', () => {
     },
   )
 
-  it('parses what it prints to the same selector', () => {
+  it('parses what it prints to the same selector', async () => {
     const word = fc.constantFrom('a', 'b', 'in', 'x.y/z', 'A-1', '0')
     const values = fc.uniqueArray(fc.constantFrom('', 'v', 'in', '1'), { minLength: 1, maxLength: 3 })
     const requirement = fc.oneof(
@@ -90,7 +90,7 @@ describe('parseLabelSelector', () => {
       fc.tuple(word, fc.constantFrom('in', 'notin'), values).map(([key, op, list]) => `${key} ${op} (${list})`),
     )
     const labels = fc.dictionary(word, fc.constantFrom('', 'v', '1', 'in'))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(requirement, { maxLength: 4 }), labels, (requirements, set) => {
         const once = parseLabelSelector(requirements.join(' , '))
         const twice = parseLabelSelector(once.text)

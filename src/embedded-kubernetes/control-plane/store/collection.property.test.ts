@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { atOnce } from '../../../base/steps.ts'
 import { Collection } from './collection.ts'
@@ -34,8 +34,8 @@ function sorted(state: State | undefined, prefix: string): Array<[string, number
 }
 
 describe('a collection, after any writes', () => {
-  it('lists every retained revision exactly, page by page', () => {
-    fc.assert(
+  it('lists every retained revision exactly, page by page', async () => {
+    await fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 4 }), fc.constantFrom('', 'a/', 'b/'), (moves, limit, prefix) => {
         const { collection, states } = play(moves, 20)
         for (let revision = collection.compacted; revision < states.length; revision += 1) {
@@ -56,8 +56,8 @@ describe('a collection, after any writes', () => {
     )
   })
 
-  it('returns the events from every retained revision to the current one', () => {
-    fc.assert(
+  it('returns the events from every retained revision to the current one', async () => {
+    await fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 40 }), (moves, maxEvents) => {
         const { collection, states } = play(moves, maxEvents)
         for (let revision = collection.compacted; revision < states.length; revision += 1) {

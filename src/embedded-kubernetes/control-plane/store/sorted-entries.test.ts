@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Entry } from './entry.ts'
 import { SortedEntries } from './sorted-entries.ts'
@@ -6,8 +6,8 @@ import { SortedEntries } from './sorted-entries.ts'
 const key = fc.stringMatching(/^[a-c]\/[a-c]{1,2}$/)
 const writes = fc.array(fc.tuple(key, fc.boolean()), { maxLength: 80, size: 'max' })
 
-it('keeps every snapshot as it was, across splits and removals of chunks', () => {
-  fc.assert(
+it('keeps every snapshot as it was, across splits and removals of chunks', async () => {
+  await fc.assert(
     fc.property(writes, fc.constantFrom('', 'b/'), fc.oneof(key, fc.constant('')), (moves, prefix, after) => {
       const sorted = new SortedEntries(3)
       const model = new Map<string, Entry>()

@@ -91,7 +91,7 @@ describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image', 'velero'
     describe.concurrent.each(['vkobe', 'k3s'])('%s', (pool) => {
       let hasFailed = false
       const step = (title: string, run: (expect: TestContext['expect']['soft']) => Promise<void>) =>
-        test.sequential(title, async ({ expect, onTestFailed }) => {
+        test(title, { concurrent: false }, async ({ expect, onTestFailed }) => {
           if (hasFailed) throw new Error('this test continues one that has failed')
           onTestFailed(() => world.report())
           // Only an error leaves the pool in a state from which the next test cannot go on.

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { constants } from 'node:os'
-import spawn from 'cross-spawn'
+import { spawn } from 'cross-spawn'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
 import { processEnv } from '../../../../config.ts'
