@@ -17,8 +17,7 @@ export interface ParseError {
 }
 
 export type ParseResult<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly errors: readonly ParseError[] }
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly errors: readonly ParseError[] }
 
 interface ParseOptions {
   /** Whether fields that the schema does not know are kept or reported as errors. The default is `keep`. */

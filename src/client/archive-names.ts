@@ -36,7 +36,7 @@ const isZero = (bytes: Uint8Array): boolean => bytes.every((byte) => byte === 0)
 export async function* collectNames(archive: AsyncIterable<Uint8Array>, names: Set<string>): AsyncIterable<Uint8Array> {
   let part = header()
   for await (const chunk of archive) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       at += take(part, chunk.subarray(at, at + part.left))
       if (part.left === 0) part = finish(part, names)
     }

@@ -19,7 +19,7 @@ interface AwaitOptions extends WaitOptions {
  */
 export async function awaitRequest(api: KobeApi, first: string, options: AwaitOptions): Promise<UsableLease> {
   const leftMs = countDown(options.timeoutMs, api.clock)
-  for (let id = first; ; ) {
+  for (let id = first; ;) {
     // This is the wall clock, because a monotonic clock stands still while the machine is suspended.
     let answeredAt = Date.now()
     const onWaiting: WaitOptions['onWaiting'] = (lease) => {

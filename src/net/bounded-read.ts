@@ -22,7 +22,7 @@ export function readBoundedFile(file: string | number, maxBytes = MAX_FILE_BYTES
   try {
     const chunk = Buffer.alloc(CHUNK_BYTES)
     const parts: Buffer[] = []
-    for (let size = 0; size <= maxBytes; ) {
+    for (let size = 0; size <= maxBytes;) {
       const count = readSync(descriptor, chunk)
       if (count === 0) return Buffer.concat(parts)
       parts.push(Buffer.from(chunk.subarray(0, count)))

@@ -30,11 +30,7 @@ const TARGETS = [
 const CASES = TARGETS.flatMap((target) => Object.entries(HARMS).map(([how, harm]) => ({ ...target, how, harm })))
 
 type Verdict =
-  | 'unharmed'
-  | 'with objects set aside'
-  | 'rolled back to an earlier commit'
-  | 'refused'
-  | { readonly wrong: string }
+  'unharmed' | 'with objects set aside' | 'rolled back to an earlier commit' | 'refused' | { readonly wrong: string }
 
 interface Subject {
   readonly server: ServerProcess

@@ -75,7 +75,7 @@ export const WAYS = {
   },
   batchLoop(fleet, sample) {
     const batches = async (): Promise<void> => {
-      for (const queue = workers(); queue.length > 0; )
+      for (const queue = workers(); queue.length > 0;)
         await Promise.all(queue.splice(0, fleet.places).map((name) => drainAndPatch(fleet, name)))
     }
     return driven(fleet, sample, batches())

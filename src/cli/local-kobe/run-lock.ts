@@ -43,7 +43,8 @@ export async function acquireRunLock(path: string): Promise<RunLock> {
   for (let attempt = 0; attempt < 3; attempt += 1) {
     if (createExclusively(path, { ...self, starting: true })) {
       return {
-        markStarted: (report) => writePrivate(path, `${JSON.stringify({ ...self, ...report })}\n`, { isTransient: true }),
+        markStarted: (report) =>
+          writePrivate(path, `${JSON.stringify({ ...self, ...report })}\n`, { isTransient: true }),
         release: () => rmSync(path, { force: true }),
       }
     }

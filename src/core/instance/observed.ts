@@ -110,18 +110,14 @@ export interface Evidence {
  * cache may not show a new lease or binding yet, so `absent` must rest on a direct API read or on an observed deletion.
  */
 export type LeaseOfInstance =
-  | { readonly state: 'none' }
-  | { readonly state: 'found'; readonly lease: ClusterLease }
-  | { readonly state: 'absent' }
+  { readonly state: 'none' } | { readonly state: 'found'; readonly lease: ClusterLease } | { readonly state: 'absent' }
 
 /**
  * The pool that the instance names, matched by UID. `absent` gets an unused member recycled, so it must come from a
  * direct API read and not from the cache.
  */
 export type PoolOfInstance =
-  | { readonly state: 'none' }
-  | { readonly state: 'found'; readonly pool: ClusterPool }
-  | { readonly state: 'absent' }
+  { readonly state: 'none' } | { readonly state: 'found'; readonly pool: ClusterPool } | { readonly state: 'absent' }
 
 export interface ForkSource {
   readonly lease: ClusterLease | undefined

@@ -192,7 +192,7 @@ function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: BatchSea
   const isUnplaced = ({ resident }: Mover): boolean => resident.host === undefined
   const dependsOnOthers = ({ resident: { pod } }: Mover): boolean =>
     affinityOf(pod).length + hardSpreadOf(pod).length > 0
-  for (let round = movers; round.length > 0; ) {
+  for (let round = movers; round.length > 0;) {
     placeEach(snapshot, round, search)
     const left = round.filter(isUnplaced)
     round = left.length === round.length ? [] : left.filter(dependsOnOthers)

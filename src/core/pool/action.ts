@@ -11,12 +11,7 @@ import type { StoredRecord } from './revisions/history.ts'
 
 /** The reason why a pool recycles a member. Except for `snapshot`, it is also the `reason` label of `kobe_instance_recycles_total`. */
 export type PoolRecycleReason =
-  | 'spec_drift'
-  | 'unhealthy'
-  | 'stuck_creating'
-  | 'scale_down'
-  | 'pool_deleted'
-  | 'snapshot'
+  'spec_drift' | 'unhealthy' | 'stuck_creating' | 'scale_down' | 'pool_deleted' | 'snapshot'
 
 export type PoolAction =
   /** Adds Kobe's finalizer to the pool, before any other action. */

@@ -34,8 +34,7 @@ export interface KnownHash {
 
 /** The hash of the current template, or why it cannot be computed. No member counts as outdated while the hash is unreadable. */
 export type SpecHashState =
-  | KnownHash
-  | { readonly state: 'unreadable'; readonly reason: string; readonly message: string }
+  KnownHash | { readonly state: 'unreadable'; readonly reason: string; readonly message: string }
 
 export const digestOf = (hash: SpecHashState): string | undefined => (hash.state === 'known' ? hash.digest : undefined)
 

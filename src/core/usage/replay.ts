@@ -102,7 +102,7 @@ export function replay(
 
   for (const end of heldUntil) used.add(end + recycleSeconds)
   ready.add(from, Math.min(warmAt(from), ceiling - used.size))
-  for (let now = from; now < to || (head < jobs.length && now < NEVER); ) {
+  for (let now = from; now < to || (head < jobs.length && now < NEVER);) {
     ready.add(now, creating.take(now))
     serve(now)
     const next = Math.min(

@@ -31,7 +31,7 @@ export function offsetIntervals(timeZone: string, range: Interval): OffsetInterv
     return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000
   }
   const intervals: OffsetInterval[] = []
-  for (let start = range.start; start < range.end; ) {
+  for (let start = range.start; start < range.end;) {
     const offsetMs = offsetAt(start)
     const end = firstChange({ start, end: Math.min(start + DAY_MS, range.end) }, (at) => offsetAt(at) !== offsetMs)
     intervals.push({ start, end, offsetMs })

@@ -16,8 +16,7 @@ type BindingProblem =
   | 'reciprocal_binding_mismatch'
 
 export type Access =
-  | { readonly ok: true; readonly instance: ClusterInstance }
-  | { readonly ok: false; readonly code: BindingProblem }
+  { readonly ok: true; readonly instance: ClusterInstance } | { readonly ok: false; readonly code: BindingProblem }
 
 export interface LeaseAccess {
   /**

@@ -83,7 +83,7 @@ function withoutUser(url: string): string {
 async function isTokenRefused(kubeconfig: string): Promise<boolean> {
   const client = createKubeClient({ kubeconfig, env: processEnv(), requestTimeoutMs: TRIAL_MS })
   try {
-    for (const deadline = systemClock.monotonic() + TRIAL_MS; systemClock.monotonic() < deadline; ) {
+    for (const deadline = systemClock.monotonic() + TRIAL_MS; systemClock.monotonic() < deadline;) {
       const answer = await client.list(NODES, { limit: 1 }).catch((error: unknown) => error)
       if (!isKubeError(answer, 'Unauthorized')) return false
       await systemClock.after(POLL_MS)
@@ -129,7 +129,7 @@ async function applyAccount(
       { type: 'apply', body: manifest },
       { fieldManager: ACCOUNT.name, signal },
     )
-  for (const deadline = systemClock.monotonic() + TOKEN_WAIT_MS; systemClock.monotonic() < deadline; ) {
+  for (const deadline = systemClock.monotonic() + TOKEN_WAIT_MS; systemClock.monotonic() < deadline;) {
     const token = secretText(await client.get(SECRETS, ACCOUNT), 'token')
     if (token) return token
     await systemClock.after(POLL_MS, signal)

@@ -21,7 +21,7 @@ export function quietFor(client: KubeClient, ms: number): Quiet {
   return async () => {
     // That one may have ended before the caller's last write.
     await shared
-    for (const deadline = Date.now() + PATIENCE_MS; Date.now() < deadline; ) {
+    for (const deadline = Date.now() + PATIENCE_MS; Date.now() < deadline;) {
       shared ??= listen()
       if (await shared) return
     }

@@ -57,7 +57,7 @@ export class Silence {
     const events = source[Symbol.asyncIterator]()
     const bookmark = { value: { type: 'BOOKMARK', object: { metadata: {} } }, done: false }
     if (isOfPods) this.#end()
-    for (let next = events.next(); ; ) {
+    for (let next = events.next(); ;) {
       const due = Promise.withResolvers<typeof bookmark>()
       const cancel = this.#clock.setTimer(BOOKMARK_MS, () => due.resolve(bookmark))
       const result = await Promise.race([next, due.promise]).finally(cancel)

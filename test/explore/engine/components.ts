@@ -27,7 +27,7 @@ export function componentsOf({ states, first, targets }: Graph): Components {
   }
   const close = (state: number): void => {
     if (low[state] !== order[state]) return
-    for (let member = -1; member !== state; ) {
+    for (let member = -1; member !== state;) {
       member = open.pop() ?? state
       of[member] = count
     }

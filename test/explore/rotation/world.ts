@@ -28,15 +28,7 @@ export type Fault =
   | 'smallMachines'
   | 'idleVolume'
 export type Disturbance =
-  | Fault
-  | 'crash'
-  | 'freeze'
-  | 'cancel'
-  | 'supersede'
-  | 'kill'
-  | 'slow'
-  | 'timeout'
-  | 'hastyUnfreeze'
+  Fault | 'crash' | 'freeze' | 'cancel' | 'supersede' | 'kill' | 'slow' | 'timeout' | 'hastyUnfreeze'
 
 export interface RotationConfig {
   readonly name: string

@@ -33,7 +33,7 @@ export async function tell({ name, spec, events, seconds = 300 }: Scenario): Pro
   let [now, counts] = [0, countsOf(world)]
   const log = (text: string) => lines.push(`${String(now).padStart(4)} s  ${text}`)
   log(counts)
-  for (const pending = [...events]; now < seconds; ) {
+  for (const pending = [...events]; now < seconds;) {
     const next = Math.min(seconds, now + SAMPLE_SECONDS, pending[0]?.at ?? seconds)
     world.reasons.clear()
     await world.advance((next - now) * SECOND)

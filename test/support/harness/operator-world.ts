@@ -219,7 +219,7 @@ export async function createOperatorWorld(host: WorldHost, options: WorldOptions
         return lease?.status?.phase === 'Bound' && lease
       }),
     async quiet() {
-      for (let calm = 0; calm < 12; ) {
+      for (let calm = 0; calm < 12;) {
         await new Promise((resolve) => setImmediate(resolve))
         calm = (life?.client.inFlight() ?? 0) === 0 ? calm + 1 : 0
       }

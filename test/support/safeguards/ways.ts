@@ -107,7 +107,7 @@ const byOperator =
     // A freeze that the hazard has set is lifted again.
     const hasFrozen = (): boolean =>
       status().phase === 'Frozen' && api.get(MANAGED_CLUSTERS, CLUSTER).status.operation?.freeze
-    for (const deadline = deadlineOf(cell); !isOver() && !hasFrozen() && clock.now() < deadline; ) {
+    for (const deadline = deadlineOf(cell); !isOver() && !hasFrozen() && clock.now() < deadline;) {
       await clock.advance(STEP_MS)
       cell.messages.add(status().message ?? '')
       if (isKilled()) world.restartOperator()

@@ -131,7 +131,7 @@ export async function pauseInWrites(
   clock: Clock,
   deadline: number,
 ): Promise<void> {
-  for (let hasWritten = true; hasWritten && clock.monotonic() < deadline; ) {
+  for (let hasWritten = true; hasWritten && clock.monotonic() < deadline;) {
     const written = server.nextWrite().then(() => true)
     hasWritten = await Promise.race([written, clock.after(PAUSE_MS).then(() => false)])
   }

@@ -79,7 +79,7 @@ export function removeFiles(host: VeleroHost, place: Place, below = ''): Promise
   const { bucket: Bucket, prefix } = place.objectStorage
   return withS3(host, place, async (s3) => {
     try {
-      for (let hasMore = true; hasMore; ) {
+      for (let hasMore = true; hasMore;) {
         const { Contents = [], IsTruncated = false } = await s3.listObjectsV2({ Bucket, Prefix: `${prefix}/${below}` })
         await Promise.all(Contents.map(({ Key }) => s3.deleteObject({ Bucket, Key })))
         hasMore = IsTruncated

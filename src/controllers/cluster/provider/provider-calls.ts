@@ -7,8 +7,7 @@ import { isProviderError, ProviderError } from '../../../providers/provider.ts'
 import { NoClusterApi } from '../../../providers/with-cluster-api.ts'
 
 export type CallResult<T> =
-  | { readonly value: T; readonly error?: undefined }
-  | { readonly value?: undefined; readonly error: ProviderError }
+  { readonly value: T; readonly error?: undefined } | { readonly value?: undefined; readonly error: ProviderError }
 
 export const CALL_TIMEOUT_MS = 60_000
 /**

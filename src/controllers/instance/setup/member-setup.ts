@@ -64,8 +64,7 @@ export interface MemberSetupDeps {
 const CHECK_BUDGET_MS = 5_000
 
 type Outcome =
-  | { readonly state: 'done'; readonly secrets: readonly string[] }
-  | (UnfinishedStep & { readonly bootstrap?: string })
+  { readonly state: 'done'; readonly secrets: readonly string[] } | (UnfinishedStep & { readonly bootstrap?: string })
 
 interface Member {
   readonly session: GuestSession

@@ -21,7 +21,7 @@ export function findFieldPath(root: SchemaNode, path: string, arrayNotation = tr
   const tokens = path.match(TOKEN) ?? []
   const segments: string[] = []
   let schema: SchemaNode | undefined = root
-  for (let position = 0; position < tokens.length; ) {
+  for (let position = 0; position < tokens.length;) {
     const step = readStep(tokens, position, arrayNotation)
     if (typeof step === 'string') return { segments, schema: undefined, problem: step }
     const next: SchemaNode | 'none' | undefined = schema === undefined ? undefined : stepInto(schema, step.name)

@@ -1,20 +1,7 @@
 /** Splits a label selector into tokens. */
 
 export type TokenKind =
-  | 'identifier'
-  | 'in'
-  | 'notin'
-  | '='
-  | '=='
-  | '!='
-  | '>'
-  | '<'
-  | '!'
-  | '('
-  | ')'
-  | ','
-  | 'error'
-  | 'end'
+  'identifier' | 'in' | 'notin' | '=' | '==' | '!=' | '>' | '<' | '!' | '(' | ')' | ',' | 'error' | 'end'
 
 export interface Token {
   readonly kind: TokenKind
@@ -42,7 +29,7 @@ function scanWord(run: string): Token {
 /** Splits a run of symbol characters into tokens. A two-character operator such as `!=` is preferred to a single character. */
 function scanSymbols(run: string): Token[] {
   const tokens: Token[] = []
-  for (let position = 0; position < run.length; ) {
+  for (let position = 0; position < run.length;) {
     const pair = run.slice(position, position + 2)
     const text = pair.length === 2 && SYMBOLS.has(pair) ? pair : run.charAt(position)
     tokens.push({ kind: SYMBOLS.get(text) ?? 'error', text })

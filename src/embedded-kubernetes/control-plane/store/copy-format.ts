@@ -57,7 +57,7 @@ function checkCopy(copy: Buffer): { readonly lines: Buffer; readonly revision: n
 }
 
 function* rowsOf(lines: Buffer): Generator<PersistedRow> {
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const nameEnd = lines.indexOf(NEWLINE, at)
     const textEnd = lines.indexOf(NEWLINE, nameEnd + 1)
     const name = nameEnd - at > PART_LENGTH ? undefined : parseJson(lines.toString('utf8', at, nameEnd))

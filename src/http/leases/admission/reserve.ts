@@ -34,7 +34,7 @@ export async function reserve(round: Reserving, batch: readonly Candidate[]): Pr
   if (known !== undefined && decisions?.every(needsNoReading) && (await record(round, known, batch, decisions))) {
     return decisions
   }
-  for (let conflicts = 0; conflicts < CONTENTION_LIMIT; ) {
+  for (let conflicts = 0; conflicts < CONTENTION_LIMIT;) {
     const reading = await read(round)
     const exact = decideFrom(round, reading, batch)
     // The quota looks full, but it includes slots that another replica has reserved and is about to use or give back.

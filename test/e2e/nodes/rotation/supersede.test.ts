@@ -11,7 +11,7 @@ test('edits of a trigger supersede each other exactly once, although the operato
   const story = Promise.withResolvers<'over'>()
   let deaths = 0
   const restarts = (async () => {
-    for (let end: unknown; end !== 'over'; ) {
+    for (let end: unknown; end !== 'over';) {
       const death = Promise.withResolvers<void>()
       const operator = await world.startOperator((client) => {
         const dying = dyingClient(client, { writes: 1, fate: 'applied', died: death.resolve })
