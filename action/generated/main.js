@@ -1,15 +1,15 @@
 // Generated from action/main.ts by `npm run generate`. Do not edit.
 import { inspect } from "node:util";
-import { BlockList, isIP } from "node:net";
 import { homedir, tmpdir } from "node:os";
 import { X509Certificate, randomBytes, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { appendFileSync, closeSync, existsSync, lstatSync, mkdirSync, mkdtempSync, openSync, readFileSync, readSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { setImmediate as setImmediate$1, setTimeout as setTimeout$1 } from "node:timers/promises";
-import tls from "node:tls";
+import { BlockList, isIP } from "node:net";
 import { spawn } from "node:child_process";
-import { once } from "node:events";
+import { setImmediate as setImmediate$1, setTimeout as setTimeout$1 } from "node:timers/promises";
+import { once as once$1 } from "node:events";
+import tls from "node:tls";
 // \0rolldown/runtime.js
 var __defProp = Object.defineProperty;
 var __esmMin = (fn, res, err) => () => {
@@ -20,14 +20,14 @@ var __esmMin = (fn, res, err) => () => {
 		throw err = [e], e;
 	}
 };
-var __exportAll = (all, no_symbols) => {
-	let target = {};
+var __exportAll = (all, flags) => {
+	let target = Object.setPrototypeOf({}, null);
 	for (var name in all) __defProp(target, name, {
 		get: all[name],
 		enumerable: true
 	});
-	if (!no_symbols) __defProp(target, Symbol.toStringTag, { value: "Module" });
-	return target;
+	if (!(flags & 1)) __defProp(target, Symbol.toStringTag, { value: "Module" });
+	return flags & 2 ? target : Object.preventExtensions(target);
 };
 // src/cli/user-error.ts
 const EXIT = {
@@ -371,26 +371,24 @@ function inRange(address, range) {
 // src/net/node-http.ts
 const nodeHttp = process.getBuiltinModule("node:http");
 // src/base/once.ts
-function once$1(make) {
+function once(make) {
 	let made;
 	return () => {
 		made ??= { value: make() };
 		return made.value;
 	};
 }
-var init_once = __esmMin((() => {}));
 // src/net/system-ca.ts
 var system_ca_exports = __exportAll({ systemCertificates: () => systemCertificates });
 var BUNDLES, systemCertificates;
 var init_system_ca = __esmMin((() => {
-	init_once();
 	init_bounded_read();
 	BUNDLES = [
 		"/etc/ssl/certs/ca-certificates.crt",
 		"/etc/pki/tls/certs/ca-bundle.crt",
 		"/etc/ssl/cert.pem"
 	];
-	systemCertificates = once$1(() => {
+	systemCertificates = once(() => {
 		if (typeof tls.getCACertificates === "function") return [...new Set([...tls.getCACertificates(), ...tls.getCACertificates("system")])];
 		const env = processEnv();
 		const files = [env["SSL_CERT_FILE"] || BUNDLES.find(existsSync), env["NODE_EXTRA_CA_CERTS"]];
@@ -464,16 +462,14 @@ async function openTunnel(proxy, url, signal) {
 		request.end();
 	});
 }
-// src/client/open-request.ts
-init_once();
 init_config();
 const POOL = {
 	keepAlive: true,
 	timeout: 5e3
 };
-const plainAgent = once$1(() => new nodeHttp.Agent(POOL));
-const secureAgent = once$1(async () => new (await (import("node:https"))).Agent(POOL));
-const systemTrust = once$1(async () => {
+const plainAgent = once(() => new nodeHttp.Agent(POOL));
+const secureAgent = once(async () => new (await (import("node:https"))).Agent(POOL));
+const systemTrust = once(async () => {
 	const { systemCertificates } = await Promise.resolve().then(() => (init_system_ca(), system_ca_exports));
 	return { secureContext: (await import("node:tls")).createSecureContext({ ca: systemCertificates() }) };
 });
@@ -2998,7 +2994,7 @@ async function run(what, args, signal, variables = {}) {
 		...variables,
 		PATH: [processEnv()["PATH"], dirname(process.execPath)].join(delimiter)
 	};
-	const [code] = await once(spawn(process.execPath, args, {
+	const [code] = await once$1(spawn(process.execPath, args, {
 		env,
 		signal,
 		stdio: [

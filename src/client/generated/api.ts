@@ -1701,11 +1701,14 @@ export type LeaseRequest = {
   from?: string | null
   ttl?: string | null
   alias?: string | null
-  metadata?: {
+  metadata?: /** Arbitrary data, returned unchanged. */
+  {
     [k: string]: unknown
   } | null
   idempotencyKey?: string | null
-  cleanup_mode?: ('Standard' | 'VerifiedDestroy') | null
+  cleanup_mode?:
+    /** How the cluster is destroyed afterwards. Default `Standard`. */
+    ('Standard' | 'VerifiedDestroy') | null
   allow_stale?: boolean | null
   diagnostics?: boolean | null
   idle_timeout?: string | null
@@ -3780,7 +3783,11 @@ export type Receipt = {
   acknowledged: boolean
   /** The record of a verified cleanup: what is proven to be gone, and what is not. */
   receipt?: {
-    /** Schema version of the receipt. */
+    /**
+     * Schema version of the receipt.
+     *
+     * @default 1
+     */
     schemaVersion: number
     /** UUID of the cleanup; equals the `bindingId` of the lease. */
     attemptId: string
@@ -3819,6 +3826,8 @@ export type Receipt = {
      * One entry for each part of the cluster that must be gone.
      *
      * Items: Verification result for one subject.
+     *
+     * @default []
      */
     checks: {
       /** The kind of thing that must be gone, such as `serverStatefulSet` or `process`. */
@@ -3831,6 +3840,8 @@ export type Receipt = {
        * Names or UIDs proven to be gone.
        *
        * Items: One name or UID.
+       *
+       * @default []
        */
       verified: string[]
       /** Kind of the object, if it is identified by UID. */
@@ -3846,7 +3857,11 @@ export type Receipt = {
       /** How Kobe proved that the part is gone, or what was found instead. */
       how?: string
     }[]
-    /** How often the cleanup of the quarantined member was retried, not counting failed automatic retries. */
+    /**
+     * How often the cleanup of the quarantined member was retried, not counting failed automatic retries.
+     *
+     * @default 0
+     */
     retryCount: number
     /** Whether everything is proven to be gone. */
     outcome: 'verified' | 'quarantined'
