@@ -9,7 +9,7 @@ const START = Date.UTC(2026, 0, 1)
 const DATE = new Date(START).toUTCString()
 const DAY = 86_400_000
 
-test.each([
+test.each<[string, number, number, string | undefined, number]>([
   ['a clock that is right stays as it is', 700, 0, DATE, 700],
   ['a clock that is 20 seconds ahead is set back', 20_000, 0, DATE, 0],
   ['a clock that is 200 days ahead is set back', 200 * DAY, 0, DATE, 0],
@@ -35,7 +35,7 @@ test('a response from before a suspension does not set the clock back', () => {
   expect(clock.now()).toBe(START + DAY)
 })
 
-test.each([
+test.each<[string, number, number, string | undefined, number]>([
   [200, START],
   [404, START],
   [502, START + DAY],
