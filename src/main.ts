@@ -60,7 +60,6 @@ await streams.exit(exitCode)
 
 /** Returns the function that prompts the user, or nothing unless both stdin and stderr are terminals. */
 function terminal(): Pick<CliIo, 'ask'> {
-  // Use `isatty`, because accessing `process.stdin` makes a pipe non-blocking. Reading `-` from a slow writer would then fail with EAGAIN.
   if (!isatty(0) || process.stderr.isTTY !== true) return {}
   return {
     async ask(question) {

@@ -7,11 +7,27 @@ import { codeOf } from '../base/error-code.ts'
 import { MAX_FILE_BYTES, overTheLimit } from '../base/size-limits.ts'
 
 const CHUNK_BYTES = 64 * 1024
+const RETRY_MS = 5
 
 const tooLarge = (what: string, maxBytes: number): Error =>
   Object.assign(new Error(`${what} is ${overTheLimit(maxBytes)}`), { code: 'EMSGSIZE' })
 
 export const isTooLarge = (error: unknown): error is Error => codeOf(error) === 'EMSGSIZE'
+
+/**
+ * Reads as from a blocking descriptor. A pipe on stdin is not one, because the libraries that import `node:process`
+ * make it non-blocking. A slow writer would otherwise cause EAGAIN.
+ */
+function readWaiting(descriptor: number, chunk: Buffer): number {
+  for (;;) {
+    try {
+      return readSync(descriptor, chunk)
+    } catch (error) {
+      if (codeOf(error) !== 'EAGAIN') throw error
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS)
+    }
+  }
+}
 
 /**
  * Reads a file by its path, or by a descriptor that stays open.
@@ -23,7 +39,7 @@ export function readBoundedFile(file: string | number, maxBytes = MAX_FILE_BYTES
     const chunk = Buffer.alloc(CHUNK_BYTES)
     const parts: Buffer[] = []
     for (let size = 0; size <= maxBytes;) {
-      const count = readSync(descriptor, chunk)
+      const count = readWaiting(descriptor, chunk)
       if (count === 0) return Buffer.concat(parts)
       parts.push(Buffer.from(chunk.subarray(0, count)))
       size += count
