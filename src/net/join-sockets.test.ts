@@ -43,3 +43,13 @@ test.each([
   expect([received.length, received.equals(sent)]).toEqual([sent.length, true])
   await joined
 })
+
+test('all chunks that a socket has buffered when it fails are passed on', async () => {
+  const [[from], [to, reader]] = [await socketPair(), await socketPair()]
+  const joined = joinSockets(to, from, new AbortController().signal)
+  from.pause()
+  for (const chunk of ['first ', 'second']) from.push(Buffer.from(chunk))
+  from.destroy(new Error('reset'))
+  expect(String(await buffer(reader))).toBe('first second')
+  await joined
+})

@@ -38,7 +38,8 @@ function relay(from: Duplex, to: Duplex): void {
   from.pipe(to)
   // The error is not reported. Pass on what was already received and close this socket, which also closes the other side.
   from.on('error', () => {
-    const unread: Buffer | null = from.unpipe(to).read()
+    // Without a size, `read` would return only the first of the buffered chunks.
+    const unread: Buffer | null = from.unpipe(to).read(from.readableLength)
     if (unread !== null && to.writable) to.write(unread)
     from.destroy()
   })

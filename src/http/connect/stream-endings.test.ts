@@ -24,7 +24,7 @@ test.each([
   exec.fail('cut')
   server.write(FRAMES.subarray(before))
   await nextTurn()
-  const sent: Buffer = client.read()
+  const sent: Buffer = client.read(client.readableLength)
   expect(sent.subarray(0, boundary)).toEqual(FRAMES.subarray(0, boundary))
   expect(JSON.parse(String(sent.subarray(boundary + 8)))).toMatchObject({ status: 'Failure', message: 'cut' })
   expect(exec.hasResult).toBe(true)
