@@ -1,10 +1,10 @@
 /** Opens a request the way kubectl would: through the proxy of the environment, trusting the system's CAs. */
 import type { ClientRequest, OutgoingHttpHeaders, RequestOptions } from 'node:http'
-import { isIP } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import { once } from '../base/once.ts'
 import { processEnv } from '../config.ts'
 import { nodeHttp } from '../net/node-http.ts'
-import { hostOf, openTunnel, proxyFor, proxyHeaders } from '../net/proxy.ts'
+import { hostOf, openTunnel, proxyFor, proxyHeaders, secureTunnel } from '../net/proxy.ts'
 
 export type OpenOptions = Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders }
 
@@ -34,10 +34,12 @@ export async function tlsOptions(url: URL, ca: string | undefined, signal: Abort
   // As in kubectl, `ca` may be an intermediate CA. Without `allowPartialTrustChain`, OpenSSL insists on a self-signed root.
   const trust = ca === undefined ? await systemTrust() : { ca, allowPartialTrustChain: true }
   if (proxy === undefined) return { ...trust, agent: await secureAgent() }
-  const { connect } = await import('node:tls')
   const socket = await openTunnel(proxy, url, signal)
   const host = hostOf(url)
-  const createConnection = () => connect({ ...trust, socket, host, servername: isIP(host) === 0 ? host : '' })
+  const options = { ...trust, host, servername: isIP(host) === 0 ? host : '' }
+  const createConnection = (_: unknown, done: (error: Error | null, socket?: Socket) => void): void => {
+    secureTunnel(socket, options, signal).then((secure) => done(null, secure), done)
+  }
   return { defaultPort: 443, createConnection }
 }
 

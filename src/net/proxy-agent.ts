@@ -1,9 +1,9 @@
 import type { Agent } from 'node:http'
 import https from 'node:https'
 import { isIPv6, type Socket } from 'node:net'
-import { type ConnectionOptions, connect } from 'node:tls'
+import type { ConnectionOptions } from 'node:tls'
 import { errorMessage } from '../base/error-message.ts'
-import { hostOf, openTunnel, ProxyError, portOf, TUNNEL_TIMEOUT_MS } from './proxy.ts'
+import { hostOf, openTunnel, ProxyError, portOf, secureTunnel, TUNNEL_TIMEOUT_MS } from './proxy.ts'
 
 /** The schemes of the proxies that `throughProxy` can use. */
 export const PROXY_SCHEMES: readonly string[] = ['http', 'https', 'socks5', 'socks5h']
@@ -41,7 +41,7 @@ export function throughProxy<A extends Agent>(agent: A, proxyOf: (server: URL) =
     const done = callback as (error: Error | null, socket?: unknown) => void
     const open = proxy.protocol.startsWith('socks') ? openSocksTunnel : openTunnel
     open(proxy, server)
-      .then((socket) => (isSecure ? connect({ ...(options as ConnectionOptions), socket }) : socket))
+      .then((socket) => (isSecure ? secureTunnel(socket, options as ConnectionOptions) : socket))
       .then((socket) => done(null, socket), done)
     return undefined
   }

@@ -1,6 +1,8 @@
 /** Chooses an HTTP proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY by the same rules as kubectl, and opens tunnels through it. */
 
+import { once } from 'node:events'
 import { isIP, type Socket } from 'node:net'
+import type { ConnectionOptions } from 'node:tls'
 import { unbracketed } from '../base/unbracketed.ts'
 import { inRange } from './in-range.ts'
 import { nodeHttp } from './node-http.ts'
@@ -83,4 +85,23 @@ export async function openTunnel(proxy: URL, url: URL, signal?: AbortSignal): Pr
     })
     request.end()
   })
+}
+
+/**
+ * Starts TLS in a tunnel, and returns the socket once the handshake is done. Hand it to a request at once: Node.js fails
+ * a request with "socket hang up" if its socket has unread bytes, such as the server's part of the handshake.
+ */
+export async function secureTunnel(socket: Socket, options: ConnectionOptions, signal?: AbortSignal): Promise<Socket> {
+  const { connect } = process.getBuiltinModule('node:tls')
+  const secure = connect({ ...options, socket })
+  const timer = setTimeout(() => secure.destroy(new Error('the TLS handshake timed out')), TUNNEL_TIMEOUT_MS)
+  try {
+    await once(secure, 'secureConnect', { signal })
+    return secure
+  } catch (error) {
+    secure.destroy()
+    throw error
+  } finally {
+    clearTimeout(timer)
+  }
 }
