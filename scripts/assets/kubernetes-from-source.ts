@@ -104,7 +104,7 @@ function ensure(program: Program, root: string): string | undefined {
 
 function hasGo(): boolean {
   if (spawnSync('go', ['version']).status === 0) return true
-  console.error(`Kubernetes ${RECORDED_VERSION} is built with Go, which is not on the PATH. Install Go 1.26.`)
+  console.error(`Kubernetes ${RECORDED_VERSION} is built with Go, which is not on the PATH. Install Go 1.27.`)
   return false
 }
 

@@ -1,6 +1,6 @@
 // The versions are those of ../kubernetes, so that both builds share compiled packages.
 module kobe.test/assets/controller-runtime
-go 1.26.0
+go 1.27
 require (
 cel.dev/expr v0.25.1
 github.com/Masterminds/semver/v3 v3.4.0

@@ -1,7 +1,7 @@
 // etcdutl of the version that the kubeadm example names, to run the restore of the runbook.
 module kobe.test/assets/etcdutl
 
-go 1.24
+go 1.27
 
 tool go.etcd.io/etcd/etcdutl/v3
 

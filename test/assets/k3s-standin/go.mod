@@ -1,3 +1,3 @@
 module kobe/k3s-standin
 
-go 1.22
+go 1.27

@@ -1,6 +1,6 @@
 module kobe.test/assets/karpenter
 
-go 1.26.6
+go 1.27
 
 tool sigs.k8s.io/karpenter/kwok
 

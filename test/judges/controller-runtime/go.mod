@@ -1,6 +1,6 @@
 module example.org/judge
 
-go 1.24.0
+go 1.27
 
 require (
 	github.com/go-logr/logr v1.4.2
