@@ -1,10 +1,9 @@
-# The Kobe operator and CLI. BASE needs Node.js 24, npm, a shell and tar.
-ARG BASE=node:24-alpine
+# The Kobe operator and CLI. BASE needs Node.js 26, npm, a shell and tar.
+ARG BASE=node:26-alpine
 
 FROM ${BASE} AS build
 WORKDIR /build
 COPY package.json package-lock.json ./
-COPY scripts/node-runtime scripts/node-runtime
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
 RUN node scripts/build.ts

@@ -58,6 +58,7 @@ outputs:
   host:
     description: The host name in that URL, for the rules of an Ingress.
 runs:
+  # GitHub's runners have no later Node.js for actions.
   using: node24
   main: action/generated/main.js
   post: action/generated/main.js

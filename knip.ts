@@ -31,9 +31,9 @@ export default {
     'test/**/fake-kobe/{host,operator}.ts',
   ],
   project: ['{src,scripts}/**/*.{ts,tsx}!', 'action/*.ts!', '{bench,test}/**/*.ts'],
-  // ws is loaded with createRequire. The check of layers runs dependency-cruiser, which parses with swc.
-  // kobe-node-runtime only brings Node.js. The build bundles every library, so src imports devDependencies.
-  ignoreDependencies: ['ws', 'kobe-node-runtime', '@swc/core', 'dependency-cruiser', ...(production ? [/./] : [])],
+  // The check of layers runs dependency-cruiser.
+  // The build bundles every library, so src imports devDependencies.
+  ignoreDependencies: ['dependency-cruiser', ...(production ? [/./] : [])],
   exclude: ['binaries'],
   ignoreIssues: {
     '**/generated/**': ['exports', 'types'],

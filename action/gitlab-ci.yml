@@ -1,4 +1,4 @@
-# A job that extends .kobe has a cluster in KUBECONFIG while its script runs. Its image needs git and Node.js 24.
+# A job that extends .kobe has a cluster in KUBECONFIG while its script runs. Its image needs git and Node.js 26.
 # KOBE_REPOSITORY is the Git URL of Kobe, and KOBE_REF a branch or tag. See docs/guides/ci-jobs.md for the other variables.
 .kobe:
   id_tokens:

@@ -1,6 +1,6 @@
 /** A Kobe on the runner, from the checkout that this program lies in. */
 
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
@@ -17,13 +17,26 @@ const KOBE = join(ROOT, 'bin', 'kobe.js')
 
 const stateOf = (folder: string): string => join(folder, 'state')
 
-async function run(what: string, args: readonly string[], signal?: AbortSignal, variables = {}): Promise<void> {
-  // The runner's own Node.js has npm beside it, in case the job has none.
-  const env = { ...processEnv(), ...variables, PATH: [processEnv()['PATH'], dirname(process.execPath)].join(delimiter) }
-  const [code] = await once(
-    spawn(process.execPath, args, { env, signal, stdio: ['ignore', 'ignore', 'inherit'] }),
-    'exit',
-  )
+/** The script that runs Kobe with the Node.js that started it, even if a later step of the job installs another. */
+const commandOf = (folder: string): string => join(folder, 'bin', 'kobe')
+
+const MIN_NODE = 26
+
+/** Returns the path of a Node.js that can run Kobe. GitHub starts an action on an older one, so the job must bring it. */
+function findNode(): string {
+  if (Number.parseInt(process.versions.node, 10) >= MIN_NODE) return process.execPath
+  const ask = `parseInt(process.versions.node) >= ${MIN_NODE} ? process.execPath : ''`
+  const { status, stdout } = spawnSync('node', ['-p', ask], { encoding: 'utf8' })
+  if (status === 0 && stdout.trim() !== '') return stdout.trim()
+  throw new KobeError('config', `a Kobe for the job needs Node.js ${MIN_NODE} or later on the PATH`, {
+    fix: `install it in an earlier step, such as actions/setup-node with \`node-version: ${MIN_NODE}\`, or set an endpoint`,
+  })
+}
+
+async function run(what: string, command: readonly string[], signal?: AbortSignal, variables = {}): Promise<void> {
+  const [program = '', ...args] = command
+  const env = { ...processEnv(), ...variables }
+  const [code] = await once(spawn(program, args, { env, signal, stdio: ['ignore', 'ignore', 'inherit'] }), 'exit')
   if (code !== 0) throw new KobeError('config', `cannot ${what}`, { why: 'see the lines above' })
 }
 
@@ -38,14 +51,16 @@ export async function startLocalKobe(
       'config',
       'a Kobe for the job does not run on Windows, so set an endpoint or run the job in WSL',
     )
-  await run("install Kobe's dependencies", [join(ROOT, 'scripts', 'setup.js')], signal)
-  const flags = ['--detach', '--memory', '--http-port=0', '--https-port=0', `--state-dir=${stateOf(folder)}`]
-  await run('start Kobe', [KOBE, 'up', ...flags, ...poolFlags], signal)
-  const bin = join(folder, 'bin')
+  const node = findNode()
+  // Node.js has npm beside it, and npm starts the first Node.js on the PATH.
+  const PATH = [dirname(node), processEnv()['PATH']].join(delimiter)
+  await run("install Kobe's dependencies", [node, join(ROOT, 'scripts', 'setup.js')], signal, { PATH })
+  const kobe = commandOf(folder)
+  const bin = dirname(kobe)
   mkdirSync(bin)
-  writeFileSync(join(bin, 'kobe'), `#!/bin/sh\nexec ${shellQuoted(process.execPath)} ${shellQuoted(KOBE)} "$@"\n`, {
-    mode: 0o755,
-  })
+  writeFileSync(kobe, `#!/bin/sh\nexec ${shellQuoted(node)} ${shellQuoted(KOBE)} "$@"\n`, { mode: 0o755 })
+  const flags = ['--detach', '--memory', '--http-port=0', '--https-port=0', `--state-dir=${stateOf(folder)}`]
+  await run('start Kobe', [kobe, 'up', ...flags, ...poolFlags], signal)
   return { ...JSON.parse(readFileSync(join(stateOf(folder), 'client.json'), 'utf8')), bin }
 }
 
@@ -55,8 +70,9 @@ export async function loadLocalImages(
   images: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const args = [KOBE, 'load', id, ...images.map((image) => `--image=${image}`)]
-  if (images.length > 0) await run('load the images', args, signal, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
+  if (images.length === 0) return
+  const command = [findNode(), KOBE, 'load', id, ...images.map((image) => `--image=${image}`)]
+  await run('load the images', command, signal, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
 }
 
 export const wantsContainers = (runner: Runner): boolean =>
@@ -86,5 +102,6 @@ export function poolFlagsOf(runner: Runner, endpoint: string | undefined): strin
 }
 
 export async function stopLocalKobe(folder: string): Promise<void> {
-  if (existsSync(stateOf(folder))) await run('stop Kobe', [KOBE, 'down', '--purge', `--state-dir=${stateOf(folder)}`])
+  if (existsSync(stateOf(folder)))
+    await run('stop Kobe', [commandOf(folder), 'down', '--purge', `--state-dir=${stateOf(folder)}`])
 }

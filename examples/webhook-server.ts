@@ -1,6 +1,6 @@
 // biome-ignore-all lint/style/noExcessiveLinesPerFile: users copy it as one file
 /**
- * A server for Kobe's webhook provider (docs/guides/webhook-provider.md). It needs Node.js 24 and nothing else: copy it.
+ * A server for Kobe's webhook provider (docs/guides/webhook-provider.md). It needs Node.js 26 and nothing else: copy it.
  *
  * It verifies signatures, makes requests repeatable, and runs slow work in the background. The machines are switched by a driver,
  * a program of yours that is called as `DRIVER ACTION [MACHINE]`: see docs/guides/webhook-provider.md.

@@ -47,7 +47,7 @@ const OPTIONS = {
 const HELP = `Builds the two tarballs, the chart, the two images and the archives with Node.js, with checksums and a bill of materials.
 Needs Debian, root and micromamba.
 
-  --base IMAGE     the image's base, such as docker.io/library/node:24-alpine (default: one packed from this machine, for tests)
+  --base IMAGE     the image's base, such as docker.io/library/node:26-alpine (default: one packed from this machine, for tests)
   --output FOLDER  default: ${OPTIONS.output.default}`
 
 function run(program: string, ...args: string[]): void {

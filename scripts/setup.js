@@ -20,9 +20,7 @@ import { fileURLToPath } from 'node:url'
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const marker = join(root, 'node_modules', '.kobe-setup')
 const onWindows = process.platform === 'win32'
-const ownNode = join(root, 'node_modules', 'node', 'bin', onWindows ? 'node.exe' : 'node')
-// The Node.js that the clone downloads is optional: it is not built for every platform, and does not start on Alpine.
-const node = Number.parseInt(process.versions.node, 10) >= 24 ? process.execPath : ownNode
+const node = process.execPath
 const wanted = createHash('sha256')
   .update(readFileSync(join(root, 'package-lock.json')))
   .digest('hex')
@@ -35,7 +33,7 @@ function install() {
   process.stderr.write('Installing dependencies (first run, or the lock file changed)...\n')
   // npm passes its own flags on through the environment, as in `npm pack --dry-run` or `npm install --global`.
   const overrides = ['--include=dev', '--dry-run=false', '--global=false', '--location=project', '--json=false']
-  const args = ['ci', '--no-audit', '--no-fund', '--loglevel=error', '--install-links=false', ...overrides]
+  const args = ['ci', '--no-audit', '--no-fund', '--loglevel=error', ...overrides]
   // On Windows npm is a batch file, which only a shell starts. No argument needs quotes.
   const result = spawnSync(onWindows ? `npm ${args.join(' ')}` : 'npm', onWindows ? [] : args, {
     shell: onWindows,
@@ -57,13 +55,7 @@ function fail(problem, fix) {
   process.exit(1)
 }
 
-function requireNode() {
-  if (!existsSync(node))
-    fail(`a clone needs Node.js 24, this is ${process.version}, and npm could not download it`, 'Install Node.js 24')
-}
-
 function finishInstall() {
-  requireNode()
   linkOwnCommands()
   bundle()
   warmUp()
@@ -142,13 +134,12 @@ function prepare() {
     if (process.env.npm_command === 'ci' && process.env.NODE_ENV === 'production') return
     alone(install)
   }
-  requireNode()
   const build = spawnSync(node, [join(root, 'scripts', 'build.ts')], { cwd: root, stdio: ['ignore', 2, 2] })
-  if (build.error !== undefined)
-    fail(`the Node.js of this clone does not start: ${build.error.message}`, 'Install Node.js 24')
   process.exitCode = build.status ?? 1
   if (process.env.npm_command === 'ci') finishInstall()
 }
 
+if (Number.parseInt(process.versions.node, 10) < 26)
+  fail(`Node.js ${process.versions.node} is too old`, 'Install Node.js 26 or later')
 if (process.argv.includes('--prepare')) prepare()
 else alone(() => (installed() ? bundle() : install()))

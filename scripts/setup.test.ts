@@ -58,25 +58,17 @@ test('on Windows, npm is started through the shell', async () => {
   expect(await log()).toContain('npm ci --no-audit')
 })
 
-test('builds with the running Node.js where the downloaded one does not start, as on Alpine', async () => {
-  const bin = join(root, 'node_modules', 'node', 'bin')
-  await mkdir(bin, { recursive: true })
-  await mkdir(join(root, 'node_modules', 'rolldown'))
-  await writeFile(join(bin, 'node'), '#!/no/such/loader\n', { mode: 0o755 })
-  await writeFile(join(root, 'scripts', 'build.ts'), "console.log('built')")
-  expect((await setUp({}, '--prepare')).stderr).toBe('built\n')
-})
-
-test('an older Node.js is told what to install if npm could not download one, and the next run tries again', async () => {
-  const NODE_OPTIONS = "--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'20.19.0'})"
-  await expect(setUp({ NODE_OPTIONS })).rejects.toThrow('npm could not download it.\nInstall Node.js 24')
-  await setUp()
-  expect(await log()).toBe('begin\nend\nbegin\nend\n')
-})
-
-test('the Node.js of a clone is optional, stays out of the package, and is the one that the archives have for all platforms', async () => {
-  const read = (path: string) => readFile(join(import.meta.dirname, path), 'utf8')
-  const locked = JSON.parse(await read('../package-lock.json')).packages['node_modules/node']
-  expect(locked).toMatchObject({ dev: true, optional: true })
-  expect(await read('archive/build-archive.ts')).toContain(`NODE_VERSION = '${locked.version}'`)
+test.each([
+  ['the set-up', () => [join(root, 'scripts', 'setup.js')]],
+  ["npm's prepare hook", () => [join(root, 'scripts', 'setup.js'), '--prepare']],
+  ['the launcher', () => [join(import.meta.dirname, '..', 'bin', 'kobe.js'), '--version']],
+])('%s tells an older Node.js what to install, and installs nothing', async (_, args) => {
+  const older = "--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'24.18.1'})"
+  await expect(run(process.execPath, [older, ...args()], { env: { PATH: join(root, 'tools') } })).rejects.toMatchObject(
+    {
+      code: 1,
+      stderr: expect.stringMatching(/Node.js 24.18.1 is too old.*install Node.js 26/is),
+    },
+  )
+  await expect(log()).rejects.toThrow('ENOENT')
 })

@@ -25,17 +25,16 @@ jobs:
       - uses: ./.github/actions/set-up
         with:
           cache: test
-      - run: npm test -- --oldest-node --no-skips
+      - run: npm test -- --no-skips
 
   macos:
     runs-on: macos-15
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
-      # With Node.js 20, the clone has to download its own.
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
       - run: brew install kubernetes-cli
       - run: npm test
@@ -63,7 +62,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - uses: azure/setup-kubectl@v4
       - run: node scripts/setup.js

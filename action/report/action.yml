@@ -5,5 +5,6 @@ inputs:
     description: The folder, which gets a subfolder for each lease.
     default: kobe-report
 runs:
+  # GitHub's runners have no later Node.js for actions.
   using: node24
   main: ../generated/main.js

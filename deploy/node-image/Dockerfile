@@ -1,5 +1,5 @@
-# The node of `--containers`. Kobe builds it with Kubernetes' programs beside this file. BASE needs Debian 13 and Node.js 24.
-ARG BASE=docker.io/library/node:24-trixie-slim
+# The node of `--containers`. Kobe builds it with Kubernetes' programs beside this file. BASE needs Debian 13 and Node.js 26.
+ARG BASE=docker.io/library/node:26-trixie-slim
 FROM ${BASE}
 # Under Docker's userns-remap, a setuid mount would run as an unprivileged user.
 RUN apt-get update \

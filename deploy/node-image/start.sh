@@ -112,7 +112,7 @@ run_kobe() {
   read -r -t 60 size || fail 'Kobe sent no code'
   mkdir /var/lib/kobe
   timeout 300 head -c "$size" | tar --extract --ignore-zeros --no-same-owner -C /var/lib/kobe
-  exec node --disable-warning=ExperimentalWarning --max-semi-space-size=4 /var/lib/kobe/dist/container-node/main.js
+  exec node --max-semi-space-size=4 /var/lib/kobe/dist/container-node/main.js
 }
 
 trap 'exit 0' TERM INT

@@ -24,7 +24,7 @@ detect_platform() {
     *) fail "This script supports Linux and macOS on amd64 and arm64, not $(uname -s) on $(uname -m), so use the npm tarball, or the zip file on Windows." ;;
   esac
   case "$(ldd --version 2>&1 || true)" in
-    musl*) fail 'The archives need glibc and this system has musl, so install Node.js 24 and the npm tarball instead.' ;;
+    musl*) fail 'The archives need glibc and this system has musl, so install Node.js 26 and the npm tarball instead.' ;;
   esac
 }
 
@@ -88,7 +88,7 @@ install_release() {
   tar -xzf "$work/$archive" -C "$work/kobe" --strip-components=1 ||
     fail "$archive could not be unpacked, so nothing was installed. Check that the disk has room."
   version=$("$work/kobe/kobe" --version) ||
-    fail 'Kobe does not start here, so nothing was installed. It needs macOS 13.5, or Linux with glibc 2.28 and libstdc++.'
+    fail 'Kobe does not start here, so nothing was installed. It needs macOS 13.5, or Linux with glibc 2.28, libstdc++ and libatomic.'
 
   # Two builds may have one version, and the files of a running one must not change.
   folder=$versions/$version-$(printf %.8s "$digest")

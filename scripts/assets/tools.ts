@@ -30,7 +30,7 @@ import { ensureMetricsServer, metricsServerPath } from './metrics-server.ts'
 import { ensureNpmPackage, type NpmPackage, npmPackageDir } from './npm-tarball.ts'
 import { ensureOlderKubernetes, olderKubernetesMirror } from './older-kubernetes.ts'
 import { ensureOpenssh, opensshProgram } from './openssh.ts'
-import { actPath, ensureAct, GITLAB_CI_LOCAL, WINDOWS_NODE } from './other-systems.ts'
+import { ACTION_NODE, actPath, ensureAct, GITLAB_CI_LOCAL, HAS_ACTION_NODE, WINDOWS_NODE } from './other-systems.ts'
 import { ensurePatroniImage, patroniImage } from './patroni.ts'
 import { ensurePolicyEngine, policyEngineDir } from './policy-engine.ts'
 import { installPreviousKubelet, previousKubeletPath } from './previous-kubelet.ts'
@@ -71,7 +71,7 @@ const installed = (programs: Readonly<Record<string, string>>): string | undefin
 
 const npmProgram = (wanted: NpmPackage, programs: Readonly<Record<string, string>>): Tool => ({
   whyMissing: () =>
-    installed(programs) ?? unless(existsSync(npmPackageDir(wanted)), '`npm run test:release -- systems` fetches it'),
+    installed(programs) ?? unless(existsSync(npmPackageDir(wanted)), '`npm run e2e -- NAME` fetches it'),
   fetch: () => ensureNpmPackage(wanted),
 })
 
@@ -234,6 +234,7 @@ export const TOOLS = {
     fetch: ensureAct,
   },
   'gitlab-ci-local': npmProgram(GITLAB_CI_LOCAL, { rsync: 'rsync' }),
+  'action-node': HAS_ACTION_NODE ? npmProgram(ACTION_NODE, {}) : { whyMissing: () => undefined },
   'windows-node': npmProgram(WINDOWS_NODE, { wine: 'wine' }),
   keycloak: judge('keycloak'),
   fabric8: judge('fabric8'),

@@ -39,15 +39,21 @@ const TO_DIST = '%TO_DIST%'
 
 const slashed = (path: string): string => path.replaceAll('\\', '/')
 
-export async function bundlePackage(root: string, dist: string): Promise<OutputChunk[]> {
+/** `target` is the oldest Node.js whose syntax the bundle keeps to. */
+export async function bundlePackage(root: string, dist: string, target = 'node26'): Promise<OutputChunk[]> {
   const sources = (names: readonly string[]) => names.map((name) => [distPath(name), join(root, 'src', `${name}.ts`)])
   const libraries = [...REQUIRED, ...LOADED_LATE].map((name) => [`required/${name}`, name])
   const paths = Object.fromEntries(LOADED_LATE.map((name) => [name, `../../../required/${name}.js`]))
+  const transform = { target, define: { __dirname: 'import.meta.dirname' } }
   const chunks = await Promise.all([
-    bundle(root, { input: Object.fromEntries([...sources(ENTRIES), ...libraries]), external: NATIVE }, { dir: dist }),
     bundle(
       root,
-      { input: Object.fromEntries(sources([MEMBER])), external: LOADED_LATE },
+      { input: Object.fromEntries([...sources(ENTRIES), ...libraries]), external: NATIVE, transform },
+      { dir: dist },
+    ),
+    bundle(
+      root,
+      { input: Object.fromEntries(sources([MEMBER])), external: LOADED_LATE, transform },
       { dir: dist, codeSplitting: false, paths },
     ),
   ])
@@ -67,7 +73,6 @@ async function bundle(root: string, input: InputOptions, options: OutputOptions)
     // Otherwise a chunk could import from a program, and so start it.
     preserveEntrySignatures: 'strict',
     checks: { ineffectiveDynamicImport: false },
-    transform: { target: 'node20.19', define: { __dirname: 'import.meta.dirname' } },
     resolve: {
       // The ES modules of the AWS SDK have named exports; its CommonJS build would be bundled as one default export.
       mainFields: ['module', 'main'],

@@ -22,6 +22,8 @@ export const actionBundle: Generator = {
       input: 'action/main.ts',
       cwd: join(import.meta.dirname, '..', '..'),
       platform: 'node',
+      // GitHub's runners have no later Node.js for actions.
+      transform: { target: 'node24' },
       external: (id, importer) => importer !== undefined && /^[@a-z]/.test(id),
       plugins: [withoutEventStreams],
       treeshake: { moduleSideEffects: false },

@@ -15,7 +15,7 @@ const OPTIONS = {
 
 const HELP = `Builds the Dockerfile without a container engine. Needs Linux, root and micromamba.
 
-  --base IMAGE     a base with Node.js 24 and npm (default: one packed from this machine, for tests)
+  --base IMAGE     a base with Node.js 26 and npm (default: one packed from this machine, for tests)
   --tag NAME       default: ${OPTIONS.tag.default}
   --output FILE    the archive, in the format of \`docker save\` (default: ${OPTIONS.output.default})`
 

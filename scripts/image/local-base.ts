@@ -1,7 +1,7 @@
 /** A base image for machines without a registry: this Node.js, its libraries, npm and busybox, laid out as in Node's image. */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { ensureContainers, unpackBusybox } from '../assets/containers.ts'
 import { packImage } from '../assets/image-archive.ts'
 import { ensureKubectl } from '../assets/kubectl.ts'
@@ -25,9 +25,13 @@ function unpackNode(files: string): void {
   const tools = ensureKubectl(join(import.meta.dirname, '..', '..'))
   if ('helm' in tools && existsSync(tools.helm)) copyInto(files, tools.helm, '/usr/local/bin/helm')
   const libraries = output('ldd', process.execPath).match(/\/\S+/g) ?? []
+  const standard = dirname(libraries.find((library) => basename(library) === 'libc.so.6') ?? '/lib/libc.so.6')
   // The native part of rolldown, which the build runs, also needs librt.
-  const librt = libraries.map((library) => join(dirname(library), 'librt.so.1')).filter((path) => existsSync(path))
-  for (const library of new Set([...libraries, ...librt])) copyInto(files, library)
+  for (const library of [...libraries, join(standard, 'librt.so.1')].filter((path) => existsSync(path))) {
+    // The image has no ld.so.cache, so its loader would not find a library in another folder than that of libc.
+    const isLoader = basename(library).startsWith('ld-')
+    copyInto(files, library, isLoader ? library : join(standard, basename(library)))
+  }
   symlinkSync('../bin', join(files, 'usr/bin'))
 }
 

@@ -68,6 +68,8 @@ function makeBase(work: string): string {
   unpackPackages(join(work, 'tools'), ['mmdebstrap'])
   const options = [
     '--variant=apt',
+    // Node.js does not start without this library.
+    '--include=libatomic1',
     '--mode=root',
     '--skip=chroot/mount',
     '--aptopt=Acquire::Retries "3"',

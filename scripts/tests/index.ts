@@ -7,7 +7,6 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { errorMessage } from '../../src/base/error-message.ts'
-import { ensureNode } from '../assets/node.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
 import { readLastRun, saveFailed, saveFinished, saveLastRun, saveUnfinished } from './history.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
@@ -152,7 +151,6 @@ function prepare(request: Request): void {
   const whyNoHost = request.host === 'real' ? provideTool('kubernetes') : undefined
   if (whyNoHost !== undefined) throw new Error(`--host real needs kube-apiserver and etcd: ${whyNoHost}`)
   process.env['KOBE_TEST_HOST'] = request.host
-  if (request['oldest-node']) process.env['KOBE_TEST_NODE'] = join(ensureNode(22), 'node')
   const preload = pathToFileURL(join(ROOT, 'test', 'support', 'lag', 'preload.mjs'))
   if (request.lag) process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${preload}`
 }

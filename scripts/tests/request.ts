@@ -19,7 +19,6 @@ const OPTIONS = {
   'no-skips': { type: 'boolean' },
   /** `.ci/run` sets this. `npm test` does not run again, and the summary includes its results. */
   'after-npm-test': { type: 'boolean' },
-  'oldest-node': { type: 'boolean' },
   since: { type: 'string' },
   host: { type: 'string', default: 'embedded' },
 } as const

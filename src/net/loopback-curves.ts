@@ -15,7 +15,7 @@ const CHEAP_CURVES = 'X25519:P-256'
 export const clientCurves = (url: URL): Curves => (isLoopback(url) ? { ecdhCurve: `${CHEAP_CURVES}:P-384:P-521` } : {})
 
 /**
- * Returns a server's curves if it listens on loopback. By default, Node.js 24 would choose P-384 for a client that
+ * Returns a server's curves if it listens on loopback. By default, Node.js would choose P-384 for a client that
  * offers no post-quantum key, which makes a handshake much more expensive.
  */
 export function serverCurves(host: string): Curves {

@@ -15,7 +15,6 @@ import { KUBECTL, kubectl, NODE, ok, ROOT, type Running, run } from '../support/
 
 const PATIENTLY = { timeout: 150_000, interval: 1_000 }
 
-const node = process.env['KOBE_TEST_NODE'] ?? NODE
 const project = createTestKobe()
 const installed = join(project.dir, 'node_modules', 'kobe')
 
@@ -26,7 +25,7 @@ describe('the built package', () => {
   test('loads all of its code, and speaks to AWS, credential plugins and SSH servers', async () => {
     const program = join(import.meta.dirname, 'use-libraries.fixture.mjs')
     const result = JSON.parse(
-      await ok(node, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }),
+      await ok(NODE, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }),
     )
     expect(result).toEqual({ signedFor: ['autoscaling', 'ec2', 's3'], exec: 'Bearer from-plugin', oidc: true })
   })
@@ -67,13 +66,13 @@ describe('the built package', () => {
   test.runIf(needs('kubectl'))('runs a workload under with-lease --local', async () => {
     const script = '"$0" create deployment web --image=web && "$0" rollout status deployment/web'
     const args = [join(installed, 'bin', 'kobe.js'), 'with-lease', '--local', '--', 'sh', '-c', script, KUBECTL]
-    expect(await ok(node, args, { cwd: project.dir, env: project.env, timeoutMs: 150_000 })).toContain('rolled out')
+    expect(await ok(NODE, args, { cwd: project.dir, env: project.env, timeoutMs: 150_000 })).toContain('rolled out')
   })
 })
 
 /** These tests share one `kobe up`, and run in order. */
 describe.runIf(needs('kubectl'))('kobe up of the built package', () => {
-  const kobe = createTestKobe({ root: installed, node })
+  const kobe = createTestKobe({ root: installed })
   const kubeconfig = join(kobe.dir, 'kubeconfig')
   const up = () => kobe.up(['--demo', 'nodes'])
   const host = (...args: string[]) => kubectl(kobe.hostKubeconfig, ['-n', 'kobe-system', ...args], { env: kobe.env })

@@ -53,7 +53,7 @@ export class ServerProcess {
   constructor() {
     this.#child = fork(join(import.meta.dirname, 'server-process.ts'), {
       env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE },
-      execArgv: ['--disable-warning=ExperimentalWarning', '--expose-gc'],
+      execArgv: ['--expose-gc'],
     })
     this.#exited = once(this.#child, 'exit')
     // A hung child would not notice that the parent has exited. This must run before other listeners, which remove its folder.

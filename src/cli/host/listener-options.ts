@@ -44,20 +44,7 @@ export function listenerOptions({ cwd, output }: CommandContext, input: CommandI
   return omitUndefined({ listen, publicUrl, tlsCert, tlsKey, tlsCa, metricsAuth })
 }
 
-/** Throws on Windows, or if Node.js is too old. Kobe's servers need `ps`, Unix sockets, signals and a POSIX shell. */
+/** Throws on Windows, because Kobe's servers need `ps`, Unix sockets, signals and a POSIX shell. */
 export function requireServerRuntime(command: string): void {
   if (process.platform === 'win32') throw new UserError(`\`kobe ${command}\` does not run on Windows, so run it in WSL`)
-  requireCurrentNode(command)
-}
-
-/**
- * Throws if Node.js is too old for the operator's code. Call it before importing that code, because on an older version
- * the import itself fails (node:sqlite, undici).
- */
-export function requireCurrentNode(command: string): void {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
-  if (major >= 24 || (major === 22 && minor >= 19)) return
-  throw new UserError(`\`kobe ${command}\` needs Node.js 22.19+ or 24+; this is ${process.version}`, {
-    fix: 'upgrade Node.js; client commands such as `kobe lease` work on this version',
-  })
 }

@@ -10,11 +10,16 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { parse } from 'yaml'
+import { npmPackageDir } from '../../../scripts/assets/npm-tarball.ts'
+import { ACTION_NODE, HAS_ACTION_NODE } from '../../../scripts/assets/other-systems.ts'
 import { readFromRoot } from '../../support/harness/manual.ts'
 import { KUBECTL, NODE, ROOT, type Running, start } from '../../support/run.ts'
 
 type Values = Record<string, string>
 const ACTION: { inputs: Values; outputs: Values; runs: Values } = parse(readFromRoot('action.yml'))
+
+/** The Node.js that starts the action. A test file that starts a job needs the tool `action-node`. */
+export const RUNNER_NODE = HAS_ACTION_NODE ? join(npmPackageDir(ACTION_NODE), 'bin', 'node') : NODE
 
 interface StepResult {
   readonly code: number
@@ -39,7 +44,7 @@ export async function startJob({ idToken, inClone = false }: JobOptions = {}) {
     ...{ HOME: dir, XDG_CONFIG_HOME: '', KOBE_ENDPOINT: '', KOBE_TOKEN: '', KUBECONFIG: join(dir, 'none') },
     ...{ GITHUB_ACTIONS: 'true', RUNNER_TEMP: temp, GITHUB_SERVER_URL: 'https://github.example', GITHUB_JOB: 'test' },
     ...{ GITHUB_REPOSITORY: 'my-org/shop', GITHUB_RUN_ID: '4711', GITHUB_SHA: 'c0ffee' },
-    PATH: [dirname(KUBECTL), '/usr/bin', '/bin'].join(delimiter),
+    PATH: [dirname(KUBECTL), dirname(NODE), '/usr/bin', '/bin'].join(delimiter),
     ...(idToken ? await serveTokens(idToken) : { ACTIONS_ID_TOKEN_REQUEST_URL: '' }),
   }
   const masks: string[] = []
@@ -73,7 +78,7 @@ export async function startJob({ idToken, inClone = false }: JobOptions = {}) {
       const given = Object.fromEntries(
         Object.keys(ACTION.inputs).map((name) => [`INPUT_${name.toUpperCase()}`, String(inputs[name] ?? '')]),
       )
-      const { running, done } = step(NODE, [join(root, ACTION.runs['main']!)], given)
+      const { running, done } = step(RUNNER_NODE, [join(root, ACTION.runs['main']!)], given)
       const recorded = done.then((result) => {
         const state = Object.entries(result.state).map(([name, value]) => [`STATE_${name}`, value])
         posts.push({ ...given, ...Object.fromEntries(state) })
@@ -85,8 +90,9 @@ export async function startJob({ idToken, inClone = false }: JobOptions = {}) {
     },
     report(): Promise<StepResult> {
       const { runs, inputs } = parse(readFromRoot('action/report/action.yml'))
-      return step(NODE, [join(root, 'action/report', runs.main)], { 'INPUT_REPORT-DIR': inputs['report-dir'].default })
-        .done
+      return step(RUNNER_NODE, [join(root, 'action/report', runs.main)], {
+        'INPUT_REPORT-DIR': inputs['report-dir'].default,
+      }).done
     },
     use: (inputs: Values = {}) => job.begin(inputs).done,
     run: (script: string, variables: Values = {}): Promise<StepResult> => step('bash', ['-ec', script], variables).done,
@@ -96,7 +102,8 @@ export async function startJob({ idToken, inClone = false }: JobOptions = {}) {
       const results: StepResult[] = []
       for (const variables of posts.splice(0).reverse())
         results.push(
-          await step(NODE, [join(root, ACTION.runs['post']!)], { ...variables, 'INPUT_JOB-STATUS': status }).done,
+          await step(RUNNER_NODE, [join(root, ACTION.runs['post']!)], { ...variables, 'INPUT_JOB-STATUS': status })
+            .done,
         )
       return results
     },

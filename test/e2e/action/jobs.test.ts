@@ -1,7 +1,7 @@
 /** The GitHub Action and the GitLab template, each under a stand-in for its runner. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { actionlintPath } from '../../../scripts/assets/actionlint.ts'
@@ -11,7 +11,7 @@ import { blocksOf, pipelineOf, readFromRoot } from '../../support/harness/manual
 import { TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, NODE, ok, ROOT, run, start } from '../../support/run.ts'
-import { copyOfAction, startJob } from './github-runner.ts'
+import { copyOfAction, RUNNER_NODE, startJob } from './github-runner.ts'
 
 const TEST_SCRIPT = '#!/bin/sh\nkubectl get namespaces\n'
 const EMPTY_POOL = { scaling: { minReady: 0, maxClusters: 1 } }
@@ -67,7 +67,7 @@ describe.runIf(needs('actionlint'))('actionlint', () => {
   })
 })
 
-describe.runIf(needs('kubectl'))('without an endpoint', () => {
+describe.runIf(needs('kubectl', 'action-node'))('without an endpoint', () => {
   test('the action starts a Kobe that a second use and the CLI share, and leaves nothing', async () => {
     const job = await startJob({ inClone: true })
     const warned = { code: 0, log: expect.stringMatching(/^::warning::.*pods are simulated.*Ignored: the token\./m) }
@@ -82,9 +82,20 @@ describe.runIf(needs('kubectl'))('without an endpoint', () => {
       .map((name) => join(job.temp, name, 'state', 'up.json'))
       .find(existsSync)!
     const { pid } = JSON.parse(readFileSync(state, 'utf8'))
+    // A later step may install another Node.js for the job's own tests.
+    job.env['PATH'] = `${dirname(RUNNER_NODE)}:${job.env['PATH']}`
+    expect(await job.run('kobe list')).toMatchObject({ code: 0 })
     expect(await job.end()).toMatchObject(Array(4).fill({ code: 0 }))
     expect(readdirSync(job.temp)).toEqual([])
     await eventually('Kobe has ended', 30_000, async () => !existsSync(`/proc/${pid}/exe`))
+  })
+
+  test.runIf(RUNNER_NODE !== NODE)('a job with an older Node.js is told which step to add', async () => {
+    const job = await startJob({ inClone: true })
+    job.env['PATH'] = dirname(RUNNER_NODE)
+    const log = expect.stringMatching(/^::error::.*needs Node.js 26.*actions\/setup-node/ms)
+    expect(await job.use({ endpoint: '' })).toMatchObject({ code: 1, log })
+    expect(await job.end()).toMatchObject([{ code: 0 }])
   })
 
   test('strict and pool-file shape the cluster, and the post step counts what was simulated and fails for a pod that cannot start', async () => {
@@ -110,7 +121,7 @@ describe.runIf(needs('kubectl'))('without an endpoint', () => {
   })
 })
 
-describe.runIf(needs('kubectl'))('with a team server', () => {
+describe.runIf(needs('kubectl', 'action-node'))('with a team server', () => {
   let server: LoginServer
   const leaseOf = (id: string) => server.admin.call('getLease', { params: { id } })
   const active = async () =>

@@ -1,11 +1,10 @@
-/** Every way to install, from the last commit, on the oldest supported release of each Node.js line. Needs the npm registry. */
+/** Every way to install, from the last commit. Needs the npm registry. */
 import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { ensureNode } from '../../../scripts/assets/node.ts'
 import { KOBE_VERSION } from '../../../src/version.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
-import { shell, shellOk } from '../../support/harness/shell.ts'
+import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, NODE, ok, ROOT, start } from '../../support/run.ts'
 
@@ -13,11 +12,12 @@ const TIMEOUT_MS = 600_000
 const ROUND_TRIP = 'kobe lease ci-small --kubeconfig k; kubectl --kubeconfig k create namespace demo; kobe release'
 
 /** Nothing of this checkout is on the PATH, except Node and kubectl. */
-function on(major: 20 | 22 | 24, { dir }: TestKobe) {
+function pathOf({ dir }: TestKobe) {
   const system = process.env['PATH']?.split(delimiter).filter((entry) => !entry.includes('node_modules')) ?? []
-  const node = major === 24 ? dirname(NODE) : ensureNode(major)
   return {
-    PATH: [join(dir, 'node_modules', '.bin'), join(dir, 'bin'), node, dirname(KUBECTL), ...system].join(delimiter),
+    PATH: [join(dir, 'node_modules', '.bin'), join(dir, 'bin'), dirname(NODE), dirname(KUBECTL), ...system].join(
+      delimiter,
+    ),
   }
 }
 
@@ -57,7 +57,7 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
       source,
       `git clone -q "${ROOT}" kobe; cd kobe; npm pack --silent --pack-destination ..; npm pack --silent ./dist-client`,
       {
-        ...on(20, source),
+        ...pathOf(source),
         ...NPM,
       },
     )
@@ -84,48 +84,43 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
     )
   })
 
-  test('a clone runs on a machine with Node 20 after npm link', async () => {
+  test('a clone runs after npm link', async () => {
     const project = emptyProject()
-    await shellOk(source, 'cd kobe; npm link', { ...on(20, project), ...NPM, npm_config_prefix: project.dir })
-    await up(project, on(20, project))
-    await shellOk(project, ROUND_TRIP, on(20, project))
+    await shellOk(source, 'cd kobe; npm link', { ...pathOf(project), ...NPM, npm_config_prefix: project.dir })
+    await up(project, pathOf(project))
+    await shellOk(project, ROUND_TRIP, pathOf(project))
   })
 
   test('the tarball installs globally, without a warning', async () => {
     const project = emptyProject()
     const printed = await shellOk(source, `npm install --global ./kobe-${KOBE_VERSION}.tgz 2>&1`, {
       npm_config_loglevel: 'warn',
-      ...on(24, project),
+      ...pathOf(project),
       ...NPM,
       npm_config_prefix: project.dir,
     })
     expect(printed).not.toContain('npm warn')
     // Only a recent npm warns of scripts.
     expect(JSON.parse(await shellOk(project, 'cat lib/node_modules/kobe/package.json'))).not.toHaveProperty('scripts')
-    expect(await shellOk(project, 'kubectl kobe --help', on(24, project))).toContain('Usage: kubectl kobe')
+    expect(await shellOk(project, 'kubectl kobe --help', pathOf(project))).toContain('Usage: kubectl kobe')
   })
 
   test('the repository installs globally', async () => {
     const project = emptyProject()
     await shellOk(project, 'npm install --global --install-links "git+$KOBE_REPOSITORY"', {
-      ...on(24, project),
+      ...pathOf(project),
       ...NPM,
       npm_config_prefix: project.dir,
       KOBE_REPOSITORY: `file://${source.dir}/kobe`,
     })
-    expect(await shellOk(project, 'kobe with-lease --local -- kubectl get nodes -o name', on(24, project))).toContain(
+    expect(await shellOk(project, 'kobe with-lease --local -- kubectl get nodes -o name', pathOf(project))).toContain(
       'node/',
     )
   })
 
-  test.each([
-    ['tarball', 22],
-    ['tarball', 24],
-    ['git URL', 22],
-    ['git URL', 24],
-  ] as const)('from a %s on Node %i, with clients on Node 20', async (from, major) => {
+  test.each(['tarball', 'git URL'])('from a %s', async (from) => {
     const project = emptyProject()
-    const env = on(major, project)
+    const env = pathOf(project)
     const spec = from === 'tarball' ? `${source.dir}/kobe-*.tgz` : `git+file://${source.dir}/kobe`
     await shellOk(project, `echo {} > package.json; npm install ${spec}; cp node_modules/kobe/examples/*.mjs .`, {
       ...env,
@@ -142,26 +137,13 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
     )
     expect(await shellOk(project, 'node control-plane.mjs', env)).toContain('kube-system')
 
-    const old = on(20, project)
-    await shellOk(
-      project,
-      `${ROUND_TRIP}; kobe status; kobe explain pool ci-small; kobe node status; kobe with-lease ci-small -- true`,
-      old,
-    )
-    expect(await shellOk(project, 'node lease-cluster.mjs', old)).toContain('kube-system')
-    await clientAloneLeases(project, old)
-    const holding = start('kobe', ['lease', '--keepalive'], { cwd: project.dir, env: { ...project.env, ...old } })
+    await shellOk(project, 'kobe status; kobe explain pool ci-small; kobe node status', env)
+    expect(await shellOk(project, 'node lease-cluster.mjs', env)).toContain('kube-system')
+    await clientAloneLeases(project, env)
+    const holding = start('kobe', ['lease', '--keepalive'], { cwd: project.dir, env: { ...project.env, ...env } })
     await eventually('the lease is held', 60_000, async () => holding.output().includes('Ctrl-C'))
     holding.child.kill('SIGINT')
     expect(await holding.exited).toBe(130)
-    expect(await shell(project, 'kobe with-lease --local -- true', old)).toMatchObject({
-      code: 125,
-      stderr: expect.stringContaining('needs Node.js 22.19'),
-    })
-    expect(await shell(project, 'kobe up', old)).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('needs Node.js 22.19'),
-    })
     await shellOk(project, 'kobe down --purge', env)
   })
 })

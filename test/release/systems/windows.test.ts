@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { npmPackageDir } from '../../../scripts/assets/npm-tarball.ts'
 import { WINDOWS_NODE } from '../../../scripts/assets/other-systems.ts'
+import { bundlePackage } from '../../../scripts/bundle/bundle-package.ts'
 import { installPackage } from '../../support/harness/built-package.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
 import { shell, shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
-import { kubectl } from '../../support/run.ts'
+import { kubectl, ROOT } from '../../support/run.ts'
 
 describe.runIf(needs('kubectl', 'own-network', 'windows-node'))('on Windows', { timeout: 300_000 }, () => {
   const [server, user] = [createTestKobe(), createTestKobe()]
@@ -17,12 +18,14 @@ describe.runIf(needs('kubectl', 'own-network', 'windows-node'))('on Windows', { 
   /** Node.js cannot use the pipes of Linux as its standard streams. */
   async function kobe(args: string) {
     const node = join(npmPackageDir(WINDOWS_NODE), 'bin', 'node.exe')
-    const { code } = await shell(user, `wine '${node}' node_modules/kobe/bin/kobe.js ${args} <in >out 2>&1`, env)
+    const { code } = await shell(user, `wine '${node}' node_modules/kobe/dist/main.js ${args} <in >out 2>&1`, env)
     return { code, output: readFileSync(join(user.dir, 'out'), 'utf8') }
   }
 
   beforeAll(async () => {
     await Promise.all([server.up(), installPackage(user.dir)])
+    // Wine runs only an older Node.js, so the test bundles the code for that one and bypasses the launcher's check.
+    await bundlePackage(ROOT, join(user.dir, 'node_modules', 'kobe', 'dist'), `node${WINDOWS_NODE.version}`)
     const { endpoint, token } = JSON.parse(readFileSync(join(server.stateDir, 'client.json'), 'utf8'))
     Object.assign(env, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
     await shellOk(user, 'touch in; wine winecfg -v win10 >/dev/null 2>&1', env)

@@ -30,7 +30,7 @@ export interface TestKobeOptions {
   readonly hostKubeconfig?: string
   /** The folder of the Kobe to run, such as an installed package. Default: this clone. */
   readonly root?: string
-  /** The Node.js that runs it. Default: that of this clone. */
+  /** The Node.js that runs it. Default: that of the tests. */
   readonly node?: string
   /** Whether a real host needs a controller manager, for work that the embedded one does by itself. */
   readonly realControllers?: boolean

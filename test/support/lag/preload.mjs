@@ -38,8 +38,7 @@ async function* shifted(events) {
 globalThis.delayEvents = (type, events, clock) =>
   type.group === 'kobe.kunobi.ninja' && !('advance' in clock) ? shifted(events) : events
 
-// Node.js 20 lacks this function. It only runs launchers, which start Kobe under a newer version.
-module.registerHooks?.({
+module.registerHooks({
   load(url, context, nextLoad) {
     const loaded = nextLoad(url, context)
     if (!/\/(pool\/controller\.ts|reflector\.ts|dist\/chunks\/[^/]+)$/.test(url)) return loaded

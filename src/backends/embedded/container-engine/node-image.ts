@@ -155,7 +155,7 @@ async function build({ engine, architecture, pulls }: SuitableEngine, folder: st
     tarOf(folder, [...RECIPE, ...KUBERNETES_PROGRAMS]),
     {
       signal,
-      fix: "the build needs its base image and Debian's packages; set http_proxy to a proxy that containers reach, or set KOBE_NODE_BASE to an image of Debian 13 with Node.js 24 that uses your mirror",
+      fix: "the build needs its base image and Debian's packages; set http_proxy to a proxy that containers reach, or set KOBE_NODE_BASE to an image of Debian 13 with Node.js 26 that uses your mirror",
       onLine(line) {
         const [, step, steps, instruction] = STEP.exec(line) ?? []
         if (step !== undefined) progress(`building the node image: step ${step} of ${steps} (${instruction})`)

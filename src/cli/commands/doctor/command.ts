@@ -3,7 +3,6 @@ import { plural } from '../../../base/plural.ts'
 import type { Answer } from '../../../client/api.ts'
 import { KobeError } from '../../../client/errors.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
-import { requireCurrentNode } from '../../host/listener-options.ts'
 import { printAttention } from '../../terminal/attention-list.ts'
 import { aligned, piece, type Tone } from '../../terminal/live/line.ts'
 import { EXIT, type ExitCode, usageError, userErrorOf } from '../../user-error.ts'
@@ -55,7 +54,6 @@ async function examine(context: CommandContext, input: CommandInput): Promise<Re
   const kubeconfig = stringOption(input, 'kubeconfig')
   const namespace = stringOption(input, 'namespace')
   if (kubeconfig !== undefined) {
-    requireCurrentNode('doctor --kubeconfig')
     const { examineFromOutside } = await import('./run-doctor.ts')
     const path = resolve(context.cwd, kubeconfig)
     return { findings: await examineFromOutside(path, namespace ?? context.env.namespace, context.signal) }

@@ -4,7 +4,6 @@
  */
 
 import { defineCommand } from '../../../define-command.ts'
-import { requireCurrentNode } from '../../../host/listener-options.ts'
 import { KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
 import { MAINTAIN_OPTIONS } from '../maintain/maintain-options.ts'
 
@@ -27,7 +26,6 @@ export const powerCommand = defineCommand({
     { flags: '--timeout <duration>', description: 'time for the worker to become Ready', default: '3m' },
   ],
   async run(context, input) {
-    requireCurrentNode('node power')
     return await (await import('./power.ts')).switchPower(context, input)
   },
 })
@@ -67,7 +65,6 @@ export const drillCommand = defineCommand({
     ...KUBECONFIG_OPTIONS,
   ],
   async run(context, input) {
-    requireCurrentNode('node drill')
     return await (await import('./drill.ts')).drill(context, input)
   },
 })

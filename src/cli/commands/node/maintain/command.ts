@@ -1,5 +1,4 @@
 import { defineCommand } from '../../../define-command.ts'
-import { requireCurrentNode } from '../../../host/listener-options.ts'
 import { KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
 import { MAINTAIN_OPTIONS } from './maintain-options.ts'
 
@@ -24,7 +23,6 @@ export const maintainCommand = defineCommand({
   args: [{ name: 'command', description: 'program and arguments to run for each node', required: false, rest: true }],
   options: [...KUBECONFIG_OPTIONS, ...MAINTAIN_OPTIONS],
   async run(context, input) {
-    requireCurrentNode('node maintain')
     // The import is lazy because the module pulls in the controllers, which most commands do not need.
     const { maintain } = await import('./maintain.ts')
     return await maintain(context, input)

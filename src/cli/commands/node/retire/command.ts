@@ -1,5 +1,4 @@
 import { defineCommand } from '../../../define-command.ts'
-import { requireCurrentNode } from '../../../host/listener-options.ts'
 import { KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
 import { RETIRE_OPTIONS } from './retire-options.ts'
 
@@ -25,7 +24,6 @@ export const retireCommand = defineCommand({
   ],
   options: [...KUBECONFIG_OPTIONS, ...RETIRE_OPTIONS],
   async run(context, input) {
-    requireCurrentNode('node retire')
     // The import is lazy because the module pulls in the controllers, which most commands do not need.
     const { retire } = await import('../maintain/maintain.ts')
     return await retire(context, input)
