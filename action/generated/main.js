@@ -5,11 +5,11 @@ import { X509Certificate, randomBytes, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { appendFileSync, closeSync, existsSync, lstatSync, mkdirSync, mkdtempSync, openSync, readFileSync, readSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { BlockList, isIP } from "node:net";
-import { spawn } from "node:child_process";
-import { setImmediate as setImmediate$1, setTimeout as setTimeout$1 } from "node:timers/promises";
 import { once as once$1 } from "node:events";
-import tls from "node:tls";
+import { BlockList, isIP } from "node:net";
+import { spawn, spawnSync } from "node:child_process";
+import { setImmediate as setImmediate$1, setTimeout as setTimeout$1 } from "node:timers/promises";
+import { getCACertificates } from "node:tls";
 // \0rolldown/runtime.js
 var __defProp = Object.defineProperty;
 var __esmMin = (fn, res, err) => () => {
@@ -68,7 +68,7 @@ var UserError = class extends Error {
 	}
 };
 EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
-EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.stalled, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
+EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.stalled, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
 EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
 // src/cli/terminal/standard-streams.ts
 const READER_LEFT = [
@@ -133,6 +133,17 @@ const ignoreError = (matches = () => true) => (error) => {
 };
 const isNotFound = ({ status }) => status === 404;
 // src/config.ts
+const LOG_LEVELS = [
+	"debug",
+	"info",
+	"warn",
+	"error"
+];
+var ConfigError = class extends Error {
+	name = "ConfigError";
+};
+const processEnv = () => process.env;
+const WINDOWS_AGENT = String.raw`\\.\pipe\openssh-ssh-agent`;
 function readEnvironment(env) {
 	const home = env["HOME"] || env["USERPROFILE"] || systemHome();
 	return {
@@ -159,6 +170,7 @@ function readEnvironment(env) {
 		inCluster: Boolean(env["KUBERNETES_SERVICE_HOST"])
 	};
 }
+const isSet = (value) => (value ?? "") !== "";
 function systemHome() {
 	try {
 		return homedir() || ".";
@@ -174,23 +186,7 @@ function parseLogLevel(text, source) {
 function optional(key, value) {
 	return value === void 0 || value === "" ? {} : { [key]: value };
 }
-var LOG_LEVELS, ConfigError, processEnv, WINDOWS_AGENT, isSet;
-var init_config = __esmMin((() => {
-	LOG_LEVELS = [
-		"debug",
-		"info",
-		"warn",
-		"error"
-	];
-	ConfigError = class extends Error {
-		name = "ConfigError";
-	};
-	processEnv = () => process.env;
-	WINDOWS_AGENT = String.raw`\\.\pipe\openssh-ssh-agent`;
-	isSet = (value) => (value ?? "") !== "";
-}));
 // src/base/is-record.ts
-init_config();
 function isRecord(value) {
 	return typeof value === "object" && value !== null && !Array.isArray(value);
 }
@@ -207,22 +203,30 @@ function codeOf(error) {
 	if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0]);
 	return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
 }
-var init_error_code = __esmMin((() => {}));
 // src/base/size-limits.ts
-var MIB, MAX_FILE_BYTES, overTheLimit;
-var init_size_limits = __esmMin((() => {
-	MIB = 1 << 20;
-	MAX_FILE_BYTES = 16 * MIB;
-	overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
-}));
+const MIB = 1 << 20;
+const MAX_FILE_BYTES = 16 * MIB;
+const overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
 // src/net/bounded-read.ts
+const CHUNK_BYTES = 65536;
+const RETRY_MS$1 = 5;
+const tooLarge$1 = (what, maxBytes) => Object.assign(new Error(`${what} is ${overTheLimit(maxBytes)}`), { code: "EMSGSIZE" });
+const isTooLarge = (error) => codeOf(error) === "EMSGSIZE";
+function readWaiting(descriptor, chunk) {
+	for (;;) try {
+		return readSync(descriptor, chunk);
+	} catch (error) {
+		if (codeOf(error) !== "EAGAIN") throw error;
+		Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS$1);
+	}
+}
 function readBoundedFile(file, maxBytes = MAX_FILE_BYTES) {
 	const descriptor = typeof file === "number" ? file : openSync(file, "r");
 	try {
 		const chunk = Buffer.alloc(CHUNK_BYTES);
 		const parts = [];
 		for (let size = 0; size <= maxBytes;) {
-			const count = readSync(descriptor, chunk);
+			const count = readWaiting(descriptor, chunk);
 			if (count === 0) return Buffer.concat(parts);
 			parts.push(Buffer.from(chunk.subarray(0, count)));
 			size += count;
@@ -245,17 +249,7 @@ async function readBounded(source, what, maxBytes = MAX_FILE_BYTES) {
 	for await (const chunk of bounded(source, what, maxBytes)) chunks.push(chunk);
 	return Buffer.concat(chunks);
 }
-var CHUNK_BYTES, tooLarge$1, isTooLarge;
-var init_bounded_read = __esmMin((() => {
-	init_error_code();
-	init_size_limits();
-	CHUNK_BYTES = 65536;
-	tooLarge$1 = (what, maxBytes) => Object.assign(new Error(`${what} is ${overTheLimit(maxBytes)}`), { code: "EMSGSIZE" });
-	isTooLarge = (error) => codeOf(error) === "EMSGSIZE";
-}));
 // src/net/write-file.ts
-init_bounded_read();
-init_error_code();
 const PRIVATE = 384;
 const CANNOT_SYNC = [
 	"EACCES",
@@ -292,7 +286,6 @@ function flushSync(path) {
 	}
 }
 // src/client/make-folder.ts
-init_error_code();
 function makeFolder(path) {
 	const missing = [];
 	for (let at = resolve(path); !isFolder(at); at = dirname(at)) missing.unshift(at);
@@ -322,7 +315,6 @@ function makeOne(folder) {
 	flushSync(dirname(folder));
 }
 // src/client/save-file.ts
-init_error_code();
 const WRITE_FIX = "choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME";
 function writing(what, action) {
 	try {
@@ -380,20 +372,9 @@ function once(make) {
 }
 // src/net/system-ca.ts
 var system_ca_exports = __exportAll({ systemCertificates: () => systemCertificates });
-var BUNDLES, systemCertificates;
+var systemCertificates;
 var init_system_ca = __esmMin((() => {
-	init_bounded_read();
-	BUNDLES = [
-		"/etc/ssl/certs/ca-certificates.crt",
-		"/etc/pki/tls/certs/ca-bundle.crt",
-		"/etc/ssl/cert.pem"
-	];
-	systemCertificates = once(() => {
-		if (typeof tls.getCACertificates === "function") return [...new Set([...tls.getCACertificates(), ...tls.getCACertificates("system")])];
-		const env = processEnv();
-		const files = [env["SSL_CERT_FILE"] || BUNDLES.find(existsSync), env["NODE_EXTRA_CA_CERTS"]];
-		return [...tls.rootCertificates, ...files.flatMap((file) => file && existsSync(file) ? readBoundedFile(file).toString() : [])];
-	});
+	systemCertificates = once(() => [...new Set([...getCACertificates(), ...getCACertificates("system")])]);
 }));
 // src/net/proxy.ts
 var ProxyError = class extends Error {
@@ -462,7 +443,23 @@ async function openTunnel(proxy, url, signal) {
 		request.end();
 	});
 }
-init_config();
+async function secureTunnel(socket, options, signal) {
+	const { connect } = process.getBuiltinModule("node:tls");
+	const secure = connect({
+		...options,
+		socket
+	});
+	const timer = setTimeout(() => secure.destroy(new Error("the TLS handshake timed out")), TUNNEL_TIMEOUT_MS);
+	try {
+		await once$1(secure, "secureConnect", { signal });
+		return secure;
+	} catch (error) {
+		secure.destroy();
+		throw error;
+	} finally {
+		clearTimeout(timer);
+	}
+}
 const POOL = {
 	keepAlive: true,
 	timeout: 5e3
@@ -491,15 +488,16 @@ async function tlsOptions(url, ca, signal) {
 		...trust,
 		agent: await secureAgent()
 	};
-	const { connect } = await import("node:tls");
 	const socket = await openTunnel(proxy, url, signal);
 	const host = hostOf(url);
-	const createConnection = () => connect({
+	const options = {
 		...trust,
-		socket,
 		host,
 		servername: isIP(host) === 0 ? host : ""
-	});
+	};
+	const createConnection = (_, done) => {
+		secureTunnel(socket, options, signal).then((secure) => done(null, secure), done);
+	};
 	return {
 		defaultPort: 443,
 		createConnection
@@ -530,8 +528,6 @@ async function openPlain(url, options, proxy) {
 	});
 }
 // src/client/transport.ts
-init_error_code();
-init_bounded_read();
 const ANSWER_TIMEOUT_MS = 9e4;
 const CONNECT_TIMEOUT_MS = 1e4;
 const MAX_ANSWER_BYTES = 67108864;
@@ -907,7 +903,6 @@ function backoffMs(failures, options = DEFAULT_BACKOFF) {
 	return random === void 0 ? full : full * (.5 + random() / 2);
 }
 // src/client/retry.ts
-init_error_code();
 const systemClock = {
 	now: () => performance.now(),
 	pause: (ms, options) => setTimeout$1(ms, void 0, options)
@@ -1890,7 +1885,6 @@ function describeWarning({ involvedObject, reason, message }) {
 	return texts(": ", "warning", texts(" ", about["kind"], nameOf$1(about)), reason, message);
 }
 // src/cli/leases/unpack-diagnostics.ts
-init_error_code();
 function bundleFiles(bundle) {
 	const { resources, logs } = bundle;
 	return withoutClashes([
@@ -1977,7 +1971,6 @@ function writeNew(path, content) {
 const lstatOf = (path) => lstatSync(path, { throwIfNoEntry: false });
 const alreadyThere = (path) => new UserError(`${path} already exists`, { fix: "choose another --output-dir, or overwrite it with --force" });
 // src/cli/commands/with-lease/failure-report.ts
-init_error_code();
 async function reportFailure(lease, dir, say, { stop, told = [] } = {}) {
 	const logLines = dir === void 0 ? void 0 : LIMITS$1.logLines;
 	const start = new Date();
@@ -2205,9 +2198,6 @@ function shownPath(path, cwd = ".") {
 	return looksLikeSecret(whole.slice(existing.length)) ? NOT_SHOWN : path;
 }
 // src/client/user-file.ts
-init_error_code();
-init_size_limits();
-init_bounded_read();
 function tooLarge(what, maxBytes, fix = "check that it is the right file") {
 	return new KobeError("config", `${what} is ${overTheLimit(maxBytes)}`, { fix });
 }
@@ -2791,10 +2781,11 @@ async function releaseLease(api, id, signal, { reason, job, isQueued } = {}) {
 		job,
 		if_phase: isQueued ? "Pending" : void 0
 	});
-	return await api.call("releaseLease", {
+	const input = {
 		params: { id },
 		query
-	}, {
+	};
+	return await api.call("releaseLease", input, {
 		...RELEASE_OPTIONS,
 		signal
 	}).then(() => true).catch(ignoreError(isNotFound)) ?? false;
@@ -2803,7 +2794,6 @@ async function releaseQuietly(api, id) {
 	await releaseLease(api, id).catch(() => void 0);
 }
 // src/client/process-gone.ts
-init_error_code();
 function isProcessGone(pid) {
 	try {
 		return !process.kill(pid, 0);
@@ -2984,17 +2974,24 @@ async function awaitCluster(runner, api, id, wait) {
 	}
 }
 // action/local-kobe.ts
-init_config();
 const ROOT = join(import.meta.dirname, "..", "..");
 const KOBE = join(ROOT, "bin", "kobe.js");
 const stateOf = (folder) => join(folder, "state");
-async function run(what, args, signal, variables = {}) {
+const commandOf = (folder) => join(folder, "bin", "kobe");
+const MIN_NODE = 26;
+function findNode() {
+	if (Number.parseInt(process.versions.node, 10) >= MIN_NODE) return process.execPath;
+	const { status, stdout } = spawnSync("node", ["-p", `parseInt(process.versions.node) >= ${MIN_NODE} ? process.execPath : ''`], { encoding: "utf8" });
+	if (status === 0 && stdout.trim() !== "") return stdout.trim();
+	throw new KobeError("config", `a Kobe for the job needs Node.js ${MIN_NODE} or later on the PATH`, { fix: `install it in an earlier step, such as actions/setup-node with \`node-version: ${MIN_NODE}\`, or set an endpoint` });
+}
+async function run(what, command, signal, variables = {}) {
+	const [program = "", ...args] = command;
 	const env = {
 		...processEnv(),
-		...variables,
-		PATH: [processEnv()["PATH"], dirname(process.execPath)].join(delimiter)
+		...variables
 	};
-	const [code] = await once$1(spawn(process.execPath, args, {
+	const [code] = await once$1(spawn(program, args, {
 		env,
 		signal,
 		stdio: [
@@ -3007,36 +3004,39 @@ async function run(what, args, signal, variables = {}) {
 }
 async function startLocalKobe(folder, poolFlags, signal) {
 	if (process.platform === "win32") throw new KobeError("config", "a Kobe for the job does not run on Windows, so set an endpoint or run the job in WSL");
-	await run("install Kobe's dependencies", [join(ROOT, "scripts", "setup.js")], signal);
-	const flags = [
-		"--detach",
-		"--memory",
-		"--http-port=0",
-		"--https-port=0",
-		`--state-dir=${stateOf(folder)}`
-	];
+	const node = findNode();
+	const PATH = [dirname(node), processEnv()["PATH"]].join(delimiter);
+	await run("install Kobe's dependencies", [node, join(ROOT, "scripts", "setup.js")], signal, { PATH });
+	const kobe = commandOf(folder);
+	const bin = dirname(kobe);
+	mkdirSync(bin);
+	writeFileSync(kobe, `#!/bin/sh\nexec ${shellQuoted(node)} ${shellQuoted(KOBE)} "$@"\n`, { mode: 493 });
 	await run("start Kobe", [
-		KOBE,
+		kobe,
 		"up",
-		...flags,
+		...[
+			"--detach",
+			"--memory",
+			"--http-port=0",
+			"--https-port=0",
+			`--state-dir=${stateOf(folder)}`
+		],
 		...poolFlags
 	], signal);
-	const bin = join(folder, "bin");
-	mkdirSync(bin);
-	writeFileSync(join(bin, "kobe"), `#!/bin/sh\nexec ${shellQuoted(process.execPath)} ${shellQuoted(KOBE)} "$@"\n`, { mode: 493 });
 	return {
 		...JSON.parse(readFileSync(join(stateOf(folder), "client.json"), "utf8")),
 		bin
 	};
 }
 async function loadLocalImages({ endpoint, token }, id, images, signal) {
-	const args = [
+	if (images.length === 0) return;
+	await run("load the images", [
+		findNode(),
 		KOBE,
 		"load",
 		id,
 		...images.map((image) => `--image=${image}`)
-	];
-	if (images.length > 0) await run("load the images", args, signal, {
+	], signal, {
 		KOBE_ENDPOINT: endpoint,
 		KOBE_TOKEN: token
 	});
@@ -3056,14 +3056,13 @@ function poolFlagsOf(runner, endpoint) {
 }
 async function stopLocalKobe(folder) {
 	if (existsSync(stateOf(folder))) await run("stop Kobe", [
-		KOBE,
+		commandOf(folder),
 		"down",
 		"--purge",
 		`--state-dir=${stateOf(folder)}`
 	]);
 }
 // action/steps.ts
-init_config();
 const LOCAL = "this job";
 const REPORTED = "reported";
 const CANCELLED_REPORT_MS = 5e3;
@@ -3369,7 +3368,6 @@ async function findLoss(runner, api, { bound, idleTimeoutMs }) {
 	}
 }
 // action/main.ts
-init_config();
 guardStandardStreams();
 const [command, folder] = process.argv.slice(2);
 const runner = processEnv()["GITHUB_ACTIONS"] === "true" ? githubRunner(processEnv()) : gitlabRunner(processEnv());
