@@ -1,6 +1,6 @@
 /** Kobe in a Node.js that reports another system. Scripts that record their arguments stand in for that system's programs. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { type CliBench, json, startCliBench } from '../../support/harness/cli-bench.ts'
 import { NODE, ok, ROOT, run, start, until } from '../../support/run.ts'
@@ -38,7 +38,9 @@ function standIn(name: string, then = ''): () => string[] {
 
 describe('on Windows', () => {
   beforeEach(() => {
-    Object.assign(env, { comspec: join(bench.dir, 'cmd.exe'), PATHEXT: '.exe;.cmd', TEMP: bench.dir })
+    // cross-spawn splits this list at the delimiter of the real system.
+    const PATHEXT = ['.exe', '.cmd'].join(delimiter)
+    Object.assign(env, { comspec: join(bench.dir, 'cmd.exe'), PATHEXT, TEMP: bench.dir })
     writeFileSync(join(bench.dir, 'npm.cmd'), '@echo off\n')
   })
   const kobe = (...args: string[]) => run(NODE, [as('win32'), KOBE, ...args], { cwd: bench.dir, env })
