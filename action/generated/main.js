@@ -68,7 +68,7 @@ var UserError = class extends Error {
 	}
 };
 EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
-EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.stalled, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
+EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.stalled, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
 EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
 // src/cli/terminal/standard-streams.ts
 const READER_LEFT = [
@@ -2781,11 +2781,10 @@ async function releaseLease(api, id, signal, { reason, job, isQueued } = {}) {
 		job,
 		if_phase: isQueued ? "Pending" : void 0
 	});
-	const input = {
+	return await api.call("releaseLease", {
 		params: { id },
 		query
-	};
-	return await api.call("releaseLease", input, {
+	}, {
 		...RELEASE_OPTIONS,
 		signal
 	}).then(() => true).catch(ignoreError(isNotFound)) ?? false;

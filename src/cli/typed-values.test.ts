@@ -107,7 +107,13 @@ test.each([
 test('a file of --notify with two addresses is refused', async () => {
   const file = join(bench.dir, 'hooks')
   writeFileSync(file, 'https://a.example/1\nhttps://b.example/2\n')
-  const { stderr } = await bench.kobe('node', 'maintain', '--dry-run', '--kubeconfig=none', `--notify=slack=file:${file}`)
+  const { stderr } = await bench.kobe(
+    'node',
+    'maintain',
+    '--dry-run',
+    '--kubeconfig=none',
+    `--notify=slack=file:${file}`,
+  )
   expect(stderr).toContain('it must contain one http(s) URL')
 })
 
