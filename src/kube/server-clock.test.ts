@@ -35,7 +35,7 @@ test('a response from before a suspension does not set the clock back', () => {
   expect(clock.now()).toBe(START + DAY)
 })
 
-test.each<[string, number, number, string | undefined, number]>([
+test.each([
   [200, START],
   [404, START],
   [502, START + DAY],

@@ -12,6 +12,7 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
 import { isBeingRemoved } from '../nodes/state/in-service.ts'
+import { named } from '../nodes/state/problem.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { suspicionOf } from '../nodes/state/suspect.ts'
 import { sameStatus } from '../status-equality.ts'
@@ -220,3 +221,14 @@ export function doubtedNodes({ cluster, commands }: RunRecord, nodes: readonly N
   const damaged = (cluster?.damage ?? []).flatMap(({ failingOn = [] }) => failingOn)
   return [...new Set([...suspects, ...damaged])].filter((name) => isFinished(commands.get(name)))
 }
+
+/** Returns the nodes that have come back from the run's command, and are down now. The command may take nodes down late. */
+export const nodesDownAgain = (record: RunRecord, nodes: readonly Node[]): string[] =>
+  nodes.flatMap((node) => {
+    const command = record.commands.get(node.metadata.name)
+    const wasBack = command && !command.retirement && (isFinished(command) || command.failure !== undefined)
+    return wasBack && isSubjectOf(command, node) && !hasReadyCondition(node) ? node.metadata.name : []
+  })
+
+export const describeDownAgain = (names: readonly string[]): string =>
+  `${named(names)} went down after the command of this run, so that command may take other nodes down too`

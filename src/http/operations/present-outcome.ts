@@ -38,7 +38,9 @@ export function presentStatus(operation: NodeOperation, cluster: ManagedCluster 
     text
       ?.split('. ')
       .flatMap((sentence) => (present.has(titleOf(sentence)) ? (present.get(titleOf(sentence)) ?? []) : sentence))
-      .join('. ') || undefined
+      .join('. ')
+      // What this sentence says of nodes and pods is not watched after the end, so it is dated.
+      .replace('Needs attention: ', 'At its end, this needed attention: ') || undefined
   return omitUndefined<NodeOperationStatus>({
     ...status,
     gaps: omitUndefined<GapRecord>({ ...gaps, items: gaps.items?.map(withOpenEnd) }),

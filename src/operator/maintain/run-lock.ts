@@ -1,6 +1,7 @@
 /** Holds the Kubernetes Lease that lets only one `kobe node maintain` or `kobe node retire` run on a cluster at a time. */
 
 import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
+import { CONFIG_MAPS } from '../../api/builtin/core.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { RUN_OBJECT } from '../../core/maintain/record.ts'
@@ -39,6 +40,8 @@ export class RunLock {
   readonly #clock: Clock
   readonly #lease: LeaseLock
   readonly #released = new AbortController()
+  /** The silent process from which this one has taken the Lease. */
+  #former: Pick<LeaseContent, 'holder' | 'renewTime'> | undefined
   #renewals: Promise<void> | undefined
   #nextRenewal: Promise<void> | undefined
 
@@ -75,6 +78,7 @@ export class RunLock {
       if (holderIdentity && first === undefined) onWait(holderIdentity)
       first ??= renewTime
       if (holderIdentity && renewTime !== first) return holderIdentity
+      this.#former = holderIdentity ? { holder: holderIdentity, renewTime } : undefined
       await this.#clock.after(POLL_MS, signal)
       signal.throwIfAborted()
     }
@@ -92,6 +96,8 @@ export class RunLock {
 
   /**
    * Stops renewing the Lease, and deletes it if this process still holds it. A Lease with freezes stays, without a holder.
+   * A process that has left the run's record as it was, such as a refused resume, hands the Lease back to its silent
+   * holder. Otherwise that process would count as ended while its commands may go on.
    * @throws KubeError if the deletion fails, in which case the Lease expires by itself
    */
   async release(): Promise<void> {
@@ -99,9 +105,12 @@ export class RunLock {
     if (!this.isHeld) return
     this.lost = 'the run has ended'
     await this.#renewals
-    await updateLease(this.#client, (holder, { freezes }) =>
-      holder === this.identity ? { holder: '', requests: { freezes } } : undefined,
-    )
+    const record = this.#former && (await getIfPresent(this.#client, CONFIG_MAPS, RUN_OBJECT))
+    const former = record && record.data?.['writer'] !== this.identity ? this.#former : undefined
+    await updateLease(this.#client, (holder, requests) => {
+      if (holder !== this.identity) return undefined
+      return former ? { ...former, requests } : { holder: '', requests: { freezes: requests.freezes } }
+    })
   }
 
   async #tryHold(): Promise<boolean> {
@@ -135,6 +144,7 @@ export class RunLock {
 
 interface LeaseContent {
   readonly holder: string
+  readonly renewTime?: string | null | undefined
   readonly requests: RunRequests
 }
 
@@ -162,11 +172,11 @@ export async function updateLease(
 async function writeLease(
   client: KubeClient,
   lease: CoordinationLease | undefined,
-  { holder, requests }: LeaseContent,
+  { holder, renewTime, requests }: LeaseContent,
 ): Promise<void> {
   const isNeeded = holder !== '' || requests.freezes.length > 0
   const annotations = { ...lease?.metadata.annotations, [Annotation.runRequests]: JSON.stringify(requests) }
-  const spec = { ...lease?.spec, holderIdentity: holder }
+  const spec = { ...lease?.spec, holderIdentity: holder, ...(renewTime && { renewTime }) }
   if (lease === undefined) {
     if (isNeeded) await client.create(LEASES, { metadata: { ...RUN_OBJECT, annotations }, spec })
     return

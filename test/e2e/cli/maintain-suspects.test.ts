@@ -45,6 +45,21 @@ async function startAfterAbort(isInterrupted = false) {
 }
 
 describe.concurrent('after an abort', { timeout: 400_000 }, () => {
+  test('a patched node that has died is named everywhere, and no printed line goes on with the same command', async () => {
+    await using world = await startMaintainWorld(cli, { workers: 4 })
+    world.script('worker-4', 'hold')
+    const run = world.maintain('--context prod')
+    await run.runsFor('worker-4')
+    await world.power('worker-1', 'off')
+    await run.says('worker-1 became unreachable')
+    world.release('worker-4')
+    expect(await expectEnd(run, 9, 'whether the command has taken worker-1 down')).not.toContain('--skip')
+    await expectEnd(status(world), 0, 'Not Ready now: worker-1.')
+    const doubt = 'worker-1 went down after the command of this run'
+    await expectEnd(world.maintain('--resume --skip worker-1 --dry-run'), 0, doubt)
+    await expectEnd({ ended: world.abort() }, 0, doubt, 'has also run on worker-2, worker-3')
+  })
+
   test('a new run must take or skip the suspect node, and compares it with its state before the first patch', async () => {
     await using world = await startAfterAbort()
     const refused = 'an earlier run has probably broken worker-2'
@@ -79,7 +94,7 @@ describe.concurrent('after an abort', { timeout: 400_000 }, () => {
   test('the status names a node that was uncordoned by hand, and is still out of the load balancers', async () => {
     await using world = await startAfterAbort()
     await world.client.patch(NODES, { name: 'worker-2' }, { type: 'merge', body: { spec: { unschedulable: null } } })
-    await expectEnd(status(world), 0, 'out of the load balancers: worker-2')
+    await expectEnd(status(world), 0, 'out of the load balancers: worker-2', 'load-balancers- --context prod')
   })
 
   test('--assume-done accepts a node that was repaired by hand', async () => {

@@ -142,6 +142,7 @@ describe('a Node that registers anew during its turn', () => {
     inCluster(async (cell, maintain, commands) => {
       const ended = await maintain({ command: rebuild(cell), options: { recreates: true } })
       expect([ended.phase, commands.length]).toEqual(['Succeeded', 5])
+      expect(ended.message).not.toContain('Uncordoned')
     }))
 })
 

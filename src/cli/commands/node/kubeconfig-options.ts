@@ -93,3 +93,9 @@ export function reasonOption(input: CommandInput): string | undefined {
   if (reason === undefined || (reason.length <= MAX_REASON && !/\p{Cc}/u.test(reason))) return reason || undefined
   throw usageError(`--reason takes one line of at most ${MAX_REASON} characters`, 'shorten it')
 }
+
+/** Returns the words that chose the cluster, which a printed command line has to repeat. */
+export const clusterOptionsOf = (input: CommandInput): string[] =>
+  (['kubeconfig', 'context'] as const).flatMap((name) =>
+    [stringOption(input, name) ?? []].flat().flatMap((value) => [`--${name}`, value]),
+  )

@@ -61,7 +61,9 @@ export function recordLostCordons(facts: RunFacts, views: readonly StepView[]): 
   const changed = views.filter(mustStayCordoned).flatMap((view): LostCordon[] => {
     const { name } = view.entry
     const before = stored.find((one) => one.name === name)
-    if (before === undefined && !hasLostCordon(view)) return []
+    // A Node that has registered anew has no cordon, although nobody has removed one.
+    const isNew = (view.member?.node?.createdAt ?? '') >= (view.entry.stopRequestedAt ?? 'never')
+    if (before === undefined && (isNew || !hasLostCordon(view))) return []
     const pods = [...new Set([...(before?.pods ?? []), ...exposedPods(facts, name)])].slice(0, MAX_EXPOSED_PODS)
     return pods.length === before?.pods.length ? [] : [{ name, pods }]
   })

@@ -5,7 +5,12 @@ import type { Node } from '../../../../api/builtin/node.ts'
 import { deletePlaceholders } from '../../../../controllers/node-operation/placeholders.ts'
 import { nodesWithSameCommand } from '../../../../core/maintain/changed-command.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
-import { isSuspectOfRun, suspectsOfRun } from '../../../../core/maintain/node-changes.ts'
+import {
+  describeDownAgain,
+  isSuspectOfRun,
+  nodesDownAgain,
+  suspectsOfRun,
+} from '../../../../core/maintain/node-changes.ts'
 import type { RunEnd } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../../../../core/maintain/record.ts'
 import { withoutTimesAhead } from '../../../../core/maintain/stored-times.ts'
@@ -26,6 +31,7 @@ import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
 import { nodesToGiveBack } from './retirement.ts'
 import {
+  clusterWords,
   cordonedNodes,
   isText,
   printCordoned,
@@ -46,7 +52,9 @@ interface Leftovers {
   readonly unsettled?: string
   /** The nodes that have a new taint, fewer resources or failing pods since their command. The abort cordons them as suspect. */
   readonly broken?: readonly string[]
-  /** The nodes in service that have had the same command as a suspect node. */
+  /** The nodes that came back from their command, and are down now. */
+  readonly down?: readonly string[]
+  /** The other nodes that have had the same command as a suspect node, or as one that is down. */
   readonly sameChange?: readonly string[]
   /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
   readonly givenBack?: readonly string[]
@@ -72,8 +80,10 @@ function leftoversOf(
   const unverified = (record ? watchedBy(record) : [])
     .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)) && !suspects.includes(name))
     .map(({ name }) => name)
-  const sameChange = record ? nodesWithSameCommand(record, suspects) : []
-  return { ...ofPods, unverified, ...(broken.length > 0 && { broken }), ...(sameChange.length > 0 && { sameChange }) }
+  const down = record ? nodesDownAgain(record, nodes) : []
+  const sameChange = record ? nodesWithSameCommand(record, [...suspects, ...down]) : []
+  const lists = Object.entries({ broken, down, sameChange }).filter(([, names]) => names.length > 0)
+  return { ...ofPods, unverified, ...Object.fromEntries(lists) }
 }
 
 function warningsOf({
@@ -81,6 +91,7 @@ function warningsOf({
   unsettled,
   unverified,
   broken = [],
+  down = [],
   sameChange = [],
   commanded = [],
 }: Leftovers): string[] {
@@ -93,6 +104,7 @@ function warningsOf({
       `When the run stopped, the change of ${unverified.join(', ')} was not verified. Check that, because an abort returns uncordoned nodes to the load balancers.`,
     broken.length > 0 &&
       `The command has left a new taint, fewer resources or failing pods on ${broken.join(', ')}. An abort cordons such nodes as suspect.`,
+    down.length > 0 && `${describeDownAgain(down)}.`,
     sameChange.length > 0 &&
       `The command that has probably broken a node has also run on ${sameChange.join(', ')}. Repair those too, because no run remembers them after an abort.`,
     commanded.length > 0 &&
@@ -156,10 +168,10 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
     await withRetries(session, () => removeRun(session, client, stored, { record, givesBack, ...leftovers }))
   }
   const left = leftovers.broken ? await listNodes(client) : nodes
-  const cordoned = cordonedNodes(left, record).filter(({ node }) => !givesBack?.has(node))
+  const cordoned = cordonedNodes(left, record, request).filter(({ node }) => !givesBack?.has(node))
   await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned, ...leftovers }, () => {
     for (const line of describeAbort(session, hasRun, leftovers)) output.line(line)
-    printCordoned(context, cordoned)
+    printCordoned(session, cordoned)
     for (const line of adviceFor(session, cordoned, left)) output.line(line)
   })
   return EXIT.ok
@@ -173,7 +185,7 @@ function adviceFor({ request }: Session, cordoned: readonly { node: string }[], 
   const next = request.verb === 'maintain' ? ', or until a new run has repaired it. That run takes it first' : ''
   return [
     others.length > 0 &&
-      `Check ${named(others)}, and then run \`kubectl uncordon\` for each. An autoscaler may now remove them.`,
+      `Check ${named(others)}, and then run \`kubectl uncordon NODE${clusterWords(request)}\` for each. An autoscaler may now remove them.`,
     ...suspects.map((name) => `${name} stays suspect until you uncordon it${next}.`),
   ].filter((line) => line !== false)
 }

@@ -7,7 +7,12 @@ import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from '../../../../core/maintain/changed-command.ts'
 import { usualTurn } from '../../../../core/maintain/last-turn.ts'
-import { hasRebootedSinceFinished, isChosen } from '../../../../core/maintain/node-changes.ts'
+import {
+  describeDownAgain,
+  hasRebootedSinceFinished,
+  isChosen,
+  nodesDownAgain,
+} from '../../../../core/maintain/node-changes.ts'
 import { MAX_NODES, type RunRecord, wayOfRun } from '../../../../core/maintain/record.ts'
 import { valuesOf, valuesProblem } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
@@ -131,6 +136,11 @@ function formerCommands(record: RunRecord): RolloutPlan['notes'] {
   return nodes.length === 0 ? [] : [note(NodeReason.Resumed, message, 'Warning')]
 }
 
+function downAgain({ record, nodes }: Planned): RolloutPlan['notes'] {
+  const down = nodesDownAgain(record, nodes)
+  return down.length === 0 ? [] : [note(NodeReason.NodeUnreachable, describeDownAgain(down), 'Warning')]
+}
+
 export function completePlan(planned: Planned): RolloutPlan {
   const { plan } = planned
   const [refused] = REFUSALS.flatMap((check) => check(planned) ?? [])
@@ -140,7 +150,7 @@ export function completePlan(planned: Planned): RolloutPlan {
   )
   const notes = planned.record.options.retirement
     ? plan.notes
-    : [...plan.notes, locks, ...secondTurns(planned.record), ...formerCommands(planned.record)]
+    : [...plan.notes, locks, ...downAgain(planned), ...secondTurns(planned.record), ...formerCommands(planned.record)]
   return omitUndefined({ ...withEstimate(planned), refused, notes })
 }
 

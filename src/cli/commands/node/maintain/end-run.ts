@@ -16,7 +16,13 @@ import {
   withFinishedNodes,
 } from '../../../../core/maintain/command-stage.ts'
 import { setAsideNodes } from '../../../../core/maintain/failures.ts'
-import { isSuspectOfRun, type NodeChanges, nodeChanges, suspectsOfRun } from '../../../../core/maintain/node-changes.ts'
+import {
+  isSuspectOfRun,
+  type NodeChanges,
+  nodeChanges,
+  nodesDownAgain,
+  suspectsOfRun,
+} from '../../../../core/maintain/node-changes.ts'
 import { withLastPart } from '../../../../core/maintain/parts.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
 import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
@@ -104,7 +110,7 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
   // The nodes are listed again, because their release is fenced by versions that the annotations have just changed.
   const nodes = await listNodes(client)
   const { record } = store
-  const cordoned = cordonedNodes(nodes, record)
+  const cordoned = cordonedNodes(nodes, record, run.request)
   const isUntouched =
     run.request.mode === 'start' && record.lastBatch === undefined && ended?.reason !== NodeReason.NodeNotEmpty
   const ignoresSuspects = isRetirementDone(record, ended)
@@ -212,7 +218,11 @@ function remedyOfRun(run: Run, cleaned: CleanedUp, ended: OperationView | undefi
   const next = result.resumable ? goOn() : 'start a new run, because no node was drained'
   const isStillDown = reason === NodeReason.NodeTimeout && notBack.length > 0
   const repair = isStillDown ? `bring ${someOf(notBack)} back` : remedyFor(reason, request.verb, obstacle)
-  return [repair, next].filter(Boolean).join('; then ')
+  const down = nodesDownAgain(run.store.record, cleaned.nodes).filter((name) => !result.suspects.includes(name))
+  const others = result.done.filter((name) => !down.includes(name))
+  const watched = others.length > 0 ? `, and watch ${someOf(others)}` : ''
+  const doubt = down.length > 0 && `find out whether the command has taken ${someOf(down)} down${watched}`
+  return [doubt, repair, next].filter(Boolean).join('; then ')
 }
 
 function undoneError(run: Run, { result, nodes }: CleanedUp, ended: OperationView): UserError | undefined {

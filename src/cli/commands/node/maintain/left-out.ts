@@ -9,7 +9,7 @@ import { someOf } from '../../../../base/some-of.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import { nodeSaysDoNotDisrupt } from '../../../../core/drain/do-not-disrupt.ts'
 import { failedTurns } from '../../../../core/maintain/failures.ts'
-import { nodesByName } from '../../../../core/maintain/node-changes.ts'
+import { nodesByName, nodesDownAgain } from '../../../../core/maintain/node-changes.ts'
 import { isSkipped } from '../../../../core/maintain/record.ts'
 import { RUNS_KOBE } from '../../../../core/maintain/targets.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
@@ -95,6 +95,8 @@ export function nodesInTheWay(
   nodes: readonly Node[],
 ): string[] {
   if (ended?.phase !== 'Failed' || !OF_ONE_NODE.has(ended.reason)) return []
+  // A line that goes on with the same command could take down every other node as well.
+  if (nodesDownAgain(record, nodes).length > 0) return []
   const leftOut = ended.result?.leftOut?.filter(({ reason }) => OF_ONE_NODE.has(reason)) ?? []
   // A node that is refused before its cordon has no turn that could have failed.
   const isRefused = ended.reason === NodeReason.PodMustStay || ended.reason === NodeReason.NoRoom

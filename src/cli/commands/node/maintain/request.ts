@@ -23,7 +23,7 @@ import {
 } from '../../../define-command.ts'
 import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
 import { usageError } from '../../../user-error.ts'
-import { reasonOption } from '../kubeconfig-options.ts'
+import { clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
 import { ASK_TIMEOUT, REFUSED_OPTIONS } from './maintain-options.ts'
 import { parseUntil } from './until-option.ts'
 
@@ -250,9 +250,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     isConfirmed: flag('yes') === true,
     retry: listOption(input, 'retry'),
     retriesChanged: flag('retryChanged') === true,
-    clusterOptions: (['kubeconfig', 'context'] as const).flatMap((name) =>
-      [stringOption(input, name) ?? []].flat().flatMap((value) => [flagOf(name), value]),
-    ),
+    clusterOptions: clusterOptionsOf(input),
     assumeDone: listOption(input, 'assumeDone'),
     options: omitUndefined<Partial<RunOptions>>({
       ...limits,

@@ -106,15 +106,16 @@ function printRetired(run: Run, result: RunResult, ended: OperationView | undefi
  * Prints the nodes that stay cordoned, with the reasons. If the only such node is the one that failed, and its command
  * has ended, the reason is left out because the error that follows gives it.
  */
-function printStillCordoned({ context, store }: Run, result: RunResult, ended: OperationView | undefined): void {
+function printStillCordoned(run: Run, result: RunResult, ended: OperationView | undefined): void {
+  const { context, store } = run
   const [{ node = '' } = {}, another] = result.cordoned
   const command = store.record.commands.get(node)
   const isInError =
     !another && ended?.phase === 'Failed' && ended.nodes.find(({ step }) => step === 'Failed')?.name === node
   if (isInError && command !== undefined && !mayStillRun(command)) {
     context.output.line(`${node} stays cordoned.`)
-    printExcluded(context, result.cordoned)
-  } else printCordoned(context, result.cordoned)
+    printExcluded(run, result.cordoned)
+  } else printCordoned(run, result.cordoned)
 }
 
 /**

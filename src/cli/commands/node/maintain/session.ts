@@ -4,6 +4,7 @@ import type { Node } from '../../../../api/builtin/node.ts'
 import { remedyFor } from '../../../../api/causes.ts'
 import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
+import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
 import { describeOutcome, hasSucceeded, mayStillRun } from '../../../../core/maintain/command-stage.ts'
@@ -114,7 +115,15 @@ export interface CordonedNode {
   readonly isExcluded?: true
 }
 
-export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefined): CordonedNode[] {
+/** Returns the options that end a printed kubectl command, so that it reaches the run's cluster and not the current one. */
+export const clusterWords = ({ clusterOptions }: Pick<MaintainRequest, 'clusterOptions'>): string =>
+  clusterOptions.map((word) => ` ${asTyped(word)}`).join('')
+
+export function cordonedNodes(
+  nodes: readonly Node[],
+  record: RunRecord | undefined,
+  request: MaintainRequest,
+): CordonedNode[] {
   return nodes
     .filter(
       (node) =>
@@ -124,7 +133,7 @@ export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefi
     )
     .map((node) => ({
       node: node.metadata.name,
-      why: whyCordoned(node, record),
+      why: whyCordoned(node, record, request),
       ...(staysExcluded(node, record) && { isExcluded: true }),
     }))
 }
@@ -137,7 +146,7 @@ function staysExcluded(node: Node, record: RunRecord | undefined): boolean {
   )
 }
 
-function whyCordoned(node: Node, record: RunRecord | undefined): string {
+function whyCordoned(node: Node, record: RunRecord | undefined, request: MaintainRequest): string {
   const { name } = node.metadata
   const command = record?.commands.get(name)
   if (isSuspectOfRun(node) && !staysCordoned(node, record))
@@ -145,23 +154,23 @@ function whyCordoned(node: Node, record: RunRecord | undefined): string {
   if (command === undefined) return 'there is no record of its command'
   if (isFinished(command) && isRetired(node)) return 'it is done, but `kobe node retire` has retired it'
   if (isFinished(command))
-    return `it is done, but Kobe removes only its own cordons, so no pod has tried it yet; use \`kubectl uncordon ${name}\``
+    return `it is done, but Kobe removes only its own cordons, so no pod has tried it yet; use \`kubectl uncordon ${name}${clusterWords(request)}\``
   if (hasSucceeded(command)) return `${describeOutcome(command)}, but the run has not seen it come back healthy`
   return describeOutcome(command) + (mayStillRun(command) ? '; its work may still be going on' : '')
 }
 
 export const describeCordoned = ({ node, why }: CordonedNode): string => `${node} stays cordoned: ${why}`
 
-export function printCordoned(context: CommandContext, cordoned: readonly CordonedNode[]): void {
-  for (const one of cordoned) context.output.say('', describeCordoned(one))
-  printExcluded(context, cordoned)
+export function printCordoned(session: Session, cordoned: readonly CordonedNode[]): void {
+  for (const one of cordoned) session.context.output.say('', describeCordoned(one))
+  printExcluded(session, cordoned)
 }
 
-export function printExcluded({ output }: CommandContext, cordoned: readonly CordonedNode[]): void {
+export function printExcluded({ context: { output }, request }: Session, cordoned: readonly CordonedNode[]): void {
   const names = cordoned.flatMap(({ node, isExcluded }) => (isExcluded ? node : []))
   if (names.length === 0) return
   const subject = names.length === 1 ? `${names[0]} also stays` : `${someOf(names)} also stay`
   output.say('', `${subject} out of the load balancers. If you uncordon a node by hand, remove its label too:`)
   output.line(`  kubectl label node ${names.join(' ')} \\`)
-  output.line(`    ${Label.excludeFromLoadBalancers}-`)
+  output.line(`    ${Label.excludeFromLoadBalancers}-${clusterWords(request)}`)
 }

@@ -17,8 +17,8 @@ test.each([
   ['21:55', 'has passed'],
   ['2029-01-01T00:00Z', 'has passed'],
   ['25:00', 'neither a time nor a duration'],
-  ['2030-02-30T05:30Z', 'neither a time nor a duration'],
-  ['2030-04-31 05:30', 'neither a time nor a duration'],
+  ['2030-02-30T05:30Z', 'does not exist'],
+  ['2030-04-31 05:30', 'does not exist'],
   ['0530', 'neither a time nor a duration'],
 ])('--until %s is refused', (text, why) => {
   expect(() => parseUntil(text, now)).toThrow(why)

@@ -32,8 +32,11 @@ export function parseUntil(text: string | undefined, now: number): number | unde
   if (text === undefined) return undefined
   const moment = parseMoment(text, now)
   if (moment > now) return moment
+  const flaw = DATE_AND_TIME.test(text)
+    ? 'names a day or time that does not exist'
+    : 'is neither a time nor a duration above zero'
   throw usageError(
-    `--until ${text} ${Number.isNaN(moment) ? 'is neither a time nor a duration above zero' : 'has passed'}`,
+    `--until ${text} ${Number.isNaN(moment) ? flaw : 'has passed'}`,
     `give a duration such as 2h, a time in the next ${MAX_HOURS_AHEAD} hours such as 05:30, or a date and time such as 2030-01-31T05:30Z`,
   )
 }

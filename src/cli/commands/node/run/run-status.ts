@@ -1,21 +1,30 @@
 /** Implements `kobe node status` for the run of a cluster, with nothing but a kubeconfig. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
+import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { plural } from '../../../../base/plural.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
+import { describeOutcome, mayStillRun } from '../../../../core/maintain/command-stage.ts'
 import { failedTurns, nodesNeedingALook } from '../../../../core/maintain/failures.ts'
 import { type LastTurn, lastSuccessOf, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
-import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { isSuspectOfRun, nodesDownAgain } from '../../../../core/maintain/node-changes.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
-import { finishedCount, isFinished, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
-import { describeFreeze } from '../../../../core/maintain/requests.ts'
+import {
+  finishedCount,
+  isFinished,
+  type RunRecord,
+  unfinishedCommands,
+  verbOf,
+} from '../../../../core/maintain/record.ts'
+import { describeFreeze, describeRequest } from '../../../../core/maintain/requests.ts'
 import type { RunLife, RunState } from '../../../../core/maintain/run-life.ts'
 import { renderOperation } from '../../../../core/maintain/run-objects.ts'
 import { isAhead } from '../../../../core/maintain/stored-times.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { listNodes } from '../../../../operator/maintain/node-marks.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'
@@ -24,7 +33,9 @@ import { printOperation } from '../../../nodes/operation-table.ts'
 import { since } from '../../../terminal/live/elapsed.ts'
 import { printGaps } from '../../../terminal/live/gap-table.ts'
 import { plainMessage } from '../../../terminal/live/operation-view.ts'
+import { clusterOptionsOf } from '../kubeconfig-options.ts'
 import { viewOfRun } from '../maintain/follow-run.ts'
+import { clusterWords } from '../maintain/session.ts'
 import { describeSilence, inCluster, observeRun } from './steer-run.ts'
 
 /** Returns a sentence that says whether the cluster has a run, and whether that is alive. */
@@ -48,7 +59,18 @@ export async function noteRun(context: CommandContext, cluster: UserCluster): Pr
   }
 }
 
-function runView(record: RunRecord, life: RunLife, cluster: UserCluster) {
+/** Returns the nodes that need a look as of now, also those of which the stored verdicts say nothing. */
+function troubledNodes(record: RunRecord, life: RunLife, nodes: readonly Node[]): { node: string; why: string }[] {
+  const running = life.state === 'Alive' ? [] : unfinishedCommands(record).filter(([, one]) => mayStillRun(one))
+  const all = [
+    ...nodesDownAgain(record, nodes).map((node) => ({ node, why: 'it has gone down after its command' })),
+    ...running.map(([node, one]) => ({ node, why: `${describeOutcome(one)}; it may still be running` })),
+    ...nodesNeedingALook(record),
+  ]
+  return [...new Map(all.map((one) => [one.node, one])).values()]
+}
+
+function runView(record: RunRecord, life: RunLife, cluster: UserCluster, nodes: readonly Node[]) {
   const { metadata, ...draft } = renderOperation(record)
   const stored = { ...draft, metadata: { ...metadata, name: record.id, uid: '' }, status: record.operation ?? {} }
   return {
@@ -63,7 +85,7 @@ function runView(record: RunRecord, life: RunLife, cluster: UserCluster) {
     done:
       finishedCount(record) - failedTurns(record).filter(({ node }) => isFinished(record.commands.get(node))).length,
     total: record.nodes?.length ?? 0,
-    needALook: nodesNeedingALook(record),
+    needALook: troubledNodes(record, life, nodes),
     operation: viewOfRun(stored, record, cluster),
   }
 }
@@ -99,6 +121,7 @@ function nodeView(node: Node, now: number) {
   const { command: _ofRun, ...turn } = lastTurnOf(node) ?? {}
   return {
     name: node.metadata.name,
+    ready: hasReadyCondition(node),
     ...(turn as Partial<LastTurn>),
     succeededAt: lastSuccessOf(lastTurnOf(node), now),
     ...(isSuspectOfRun(node) && { outcome: 'Suspect' }),
@@ -119,32 +142,38 @@ function printNodes({ output }: CommandContext, nodes: readonly ReturnType<typeo
       ),
     ])
   output.section(['NODE', 'LAST SUCCESS', 'LAST TURN', 'ENDED', 'TOOK', 'RUN', 'BY', 'REASON'], rows)
+  const down = nodes.flatMap(({ name, ready }) => (ready ? [] : name))
+  if (down.length > 0) output.say('', `Not Ready now: ${named(down)}.`, 'busy')
 }
 
 const isExcluded = (node: Node): boolean =>
   !node.spec?.unschedulable && idleFacts(node).guards?.loadBalancers === 'ours'
 
-const describeExcluded = (names: readonly string[]): string =>
-  `These nodes take pods, but Kobe has left them out of the load balancers: ${names.join(', ')}. If they are sound, run \`kubectl label node ${names.join(' ')} ${Label.excludeFromLoadBalancers}-\`.`
+const describeExcluded = (names: readonly string[], input: CommandInput): string =>
+  `These nodes take pods, but Kobe has left them out of the load balancers: ${names.join(', ')}. If they are sound, run \`kubectl label node ${names.join(' ')} ${Label.excludeFromLoadBalancers}-${clusterWords({ clusterOptions: clusterOptionsOf(input) })}\`.`
 
 export const showRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const { output } = context
     const seen = await observeRun(context, cluster)
-    const run = seen.record && runView(seen.record, seen.life, cluster)
-    const { freezes } = seen.requests
+    const { freezes, cancel } = seen.requests
     const listed = await listNodes(cluster.client)
+    const run = seen.record && runView(seen.record, seen.life, cluster, listed)
     const now = cluster.clock.now()
     const nodes = listed.map((node) => nodeView(node, now))
     // A live run removes the label itself, once it has verified the node.
     const excluded = seen.life.state === 'Alive' ? [] : listed.filter(isExcluded).map(({ metadata }) => metadata.name)
-    await output.result({ context: cluster.context, server: cluster.server, run, freezes, nodes, excluded }, () => {
-      output.line(describeCluster(cluster))
-      output.say('', describeLife(seen))
-      for (const freeze of freezes)
-        output.say('', `Frozen since ${freeze.since || 'an unknown time'}: ${describeFreeze(freeze)}`, 'busy')
-      if (run) printRun(context, run, now)
-      printNodes(context, nodes, now)
-      if (excluded.length > 0) output.say('', describeExcluded(excluded))
-    })
+    await output.result(
+      { context: cluster.context, server: cluster.server, run, freezes, cancel, nodes, excluded },
+      () => {
+        output.line(describeCluster(cluster))
+        output.say('', describeLife(seen))
+        for (const freeze of freezes)
+          output.say('', `Frozen since ${freeze.since || 'an unknown time'}: ${describeFreeze(freeze)}`, 'busy')
+        if (cancel) output.say('', `It has been cancelled ${describeRequest(cancel)}.`, 'busy')
+        if (run) printRun(context, run, now)
+        printNodes(context, nodes, now)
+        if (excluded.length > 0) output.say('', describeExcluded(excluded, input))
+      },
+    )
   })

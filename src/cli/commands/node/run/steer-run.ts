@@ -1,6 +1,5 @@
 /** Implements `kobe node freeze`, `unfreeze` and `cancel` for the run of a cluster, with nothing but a kubeconfig. */
 
-import { formatDuration } from '../../../../api/duration.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
@@ -16,16 +15,10 @@ import {
 import { observePresence, type Presence, updateLease } from '../../../../operator/maintain/run-lock.ts'
 import { readRun } from '../../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
-import {
-  type CommandContext,
-  type CommandInput,
-  durationOption,
-  flagOf,
-  stringOption,
-} from '../../../define-command.ts'
+import { type CommandContext, type CommandInput, durationOption, stringOption } from '../../../define-command.ts'
 import { askUser, clusterError, connectUserCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { EXIT, UserError } from '../../../user-error.ts'
-import { clusterChoice, reasonOption } from '../kubeconfig-options.ts'
+import { clusterChoice, clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
 import { RUN_DEFAULTS } from '../maintain/maintain-options.ts'
 import { GRANT_RIGHTS } from '../maintain/require-rights.ts'
 
@@ -65,12 +58,8 @@ export const describeSilence = ({ holder, since, endsAt }: Extract<RunLife, { si
   `${holder} has not renewed the lock since ${formatTimestamp(since)}. It may be dead, or be cut off while its commands go on, so it counts as working until ${formatTimestamp(endsAt)}, unless --resume or --abort takes over`
 
 /** Returns a `kobe node` command line for the cluster that this one has named. */
-function lineFor(input: CommandInput, verb: string, ...rest: string[]): string {
-  const target = (['kubeconfig', 'context'] as const).flatMap((name) =>
-    [stringOption(input, name) ?? []].flat().flatMap((value) => [flagOf(name), value]),
-  )
-  return ['kobe', 'node', verb, ...target, ...rest].map(asTyped).join(' ')
-}
+const lineFor = (input: CommandInput, verb: string, ...rest: string[]): string =>
+  ['kobe', 'node', verb, ...clusterOptionsOf(input), ...rest].map(asTyped).join(' ')
 
 async function newRequest({ signal }: CommandContext, cluster: UserCluster, reason?: string): Promise<RunRequest> {
   const requestedBy = await askUser(cluster, signal)
@@ -84,14 +73,13 @@ const isAcknowledged = ({ record }: RunState, { id }: RunRequest): boolean =>
   record?.acknowledged?.includes(id) === true
 
 function unacknowledged({ life }: RunState, ...advice: string[]): UserError {
-  const within = `within ${formatDuration(ACKNOWLEDGEMENT_MS)}`
   if (life.state === 'Silent')
-    return new UserError(`the run does not answer, and has not acknowledged the request ${within}`, {
+    return new UserError('the run does not answer, and has not acknowledged the request', {
       why: describeSilence(life),
       fix: ['check that machine; the request stays stored, and the run obeys it if it returns', ...advice].join('. '),
       exitCode: EXIT.timeout,
     })
-  return new UserError(`the run has not acknowledged the request ${within}`, {
+  return new UserError('the run has not acknowledged the request in time', {
     why: `${workerOf(life)} holds the lock; it may be waiting for a confirmation, or be an earlier release, which takes no requests`,
     fix: ['stop it on that machine with Ctrl-C or `kill -INT`; the request stays stored', ...advice].join('. '),
     exitCode: EXIT.timeout,
@@ -209,13 +197,15 @@ async function followCancel(
       await look()
     }
   }
-  await watch(ACKNOWLEDGEMENT_MS, unacknowledged, () => isAcknowledged(last, cancel))
+  await watch(Math.min(ACKNOWLEDGEMENT_MS, waitMs ?? ACKNOWLEDGEMENT_MS), unacknowledged, () =>
+    isAcknowledged(last, cancel),
+  )
   if (waitMs !== undefined) await watch(waitMs, notEnded, () => false)
   return last
 }
 
-function noteSilence({ output }: CommandContext, last: RunState | undefined, { life }: RunState): void {
-  if (life.state === 'Silent' && last?.life.state !== 'Silent')
+function noteSilence({ output }: CommandContext, last: RunState, { life }: RunState): void {
+  if (life.state === 'Silent' && last.life.state !== 'Silent')
     output.note(`kobe: the run does not answer: ${describeSilence(life)}`)
 }
 
@@ -235,7 +225,7 @@ export const cancelRun = (context: CommandContext, input: CommandInput): Promise
     await updateLease(cluster.client, (present, requests) =>
       present === holder ? { holder, requests: { ...requests, cancel } } : undefined,
     )
-    noteSilence(context, undefined, first)
+    if (first.life.state === 'Silent') output.note('kobe: the run does not answer; waiting for it to return')
     const last = await followCancel(context, cluster, { cancel, waitMs, advice }, first)
     const run = (last.record ?? first.record)?.id
     const ended = workerOf(last.life) !== holder
