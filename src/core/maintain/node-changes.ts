@@ -12,7 +12,6 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
 import { isBeingRemoved } from '../nodes/state/in-service.ts'
-import { named } from '../nodes/state/problem.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { suspicionOf } from '../nodes/state/suspect.ts'
 import { sameStatus } from '../status-equality.ts'
@@ -231,4 +230,4 @@ export const nodesDownAgain = (record: RunRecord, nodes: readonly Node[]): strin
   })
 
 export const describeDownAgain = (names: readonly string[]): string =>
-  `${named(names)} went down after the command of this run, so that command may take other nodes down too`
+  `${names.join(', ')} went down after the command of this run, so that command may take other nodes down too`

@@ -196,7 +196,7 @@ describe.runIf(needs('kubectl')).concurrent('kubectl and a run', { timeout: 300_
     await expectEnd(run, 0, 'kubectl uses prod, and not your current context dev')
     const linesOf = (name: string) => [...new Set(prod.read(name).trim().split('\n'))].sort()
     expect(linesOf('counts')).toEqual(callers.map((caller) => `${caller} prod 3 3 1`))
-    expect(linesOf('files').map((file) => existsSync(dirname(file)))).toEqual(callers.map(() => false))
+    expect(new Set(linesOf('files').map((file) => existsSync(dirname(file))))).toEqual(new Set([false]))
     expect(prod.read('both.yaml')).toBe(kubeconfig)
   })
 

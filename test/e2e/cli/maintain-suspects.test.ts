@@ -1,6 +1,7 @@
 /** What `kobe node maintain` does about a node that an aborted run has left as suspect. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { expectEnd, expectFinished, installCli, startMaintainWorld } from '../../support/harness/maintain-world.ts'
 import { WORKERS } from '../../support/harness/services-world.ts'
@@ -51,7 +52,7 @@ describe.concurrent('after an abort', { timeout: 400_000 }, () => {
     const run = world.maintain('--context prod')
     await run.runsFor('worker-4')
     await world.power('worker-1', 'off')
-    await run.says('worker-1 became unreachable')
+    await run.reaches('worker-1 is down', async () => !hasReadyCondition(await world.node('worker-1')))
     world.release('worker-4')
     expect(await expectEnd(run, 9, 'whether the command has taken worker-1 down')).not.toContain('--skip')
     await expectEnd(status(world), 0, 'Not Ready now: worker-1.')

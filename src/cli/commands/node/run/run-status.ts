@@ -20,7 +20,7 @@ import {
   unfinishedCommands,
   verbOf,
 } from '../../../../core/maintain/record.ts'
-import { describeFreeze, describeRequest } from '../../../../core/maintain/requests.ts'
+import { describeFreeze, describeRequest, type RunRequests } from '../../../../core/maintain/requests.ts'
 import type { RunLife, RunState } from '../../../../core/maintain/run-life.ts'
 import { renderOperation } from '../../../../core/maintain/run-objects.ts'
 import { isAhead } from '../../../../core/maintain/stored-times.ts'
@@ -152,6 +152,11 @@ const isExcluded = (node: Node): boolean =>
 const describeExcluded = (names: readonly string[], input: CommandInput): string =>
   `These nodes take pods, but Kobe has left them out of the load balancers: ${names.join(', ')}. If they are sound, run \`kubectl label node ${names.join(' ')} ${Label.excludeFromLoadBalancers}-${clusterWords({ clusterOptions: clusterOptionsOf(input) })}\`.`
 
+const describeRequests = ({ freezes, cancel }: RunRequests): string[] => [
+  ...freezes.map((freeze) => `Frozen since ${freeze.since || 'an unknown time'}: ${describeFreeze(freeze)}`),
+  ...(cancel ? [`It has been cancelled ${describeRequest(cancel)}.`] : []),
+]
+
 export const showRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const { output } = context
@@ -168,9 +173,7 @@ export const showRun = (context: CommandContext, input: CommandInput): Promise<u
       () => {
         output.line(describeCluster(cluster))
         output.say('', describeLife(seen))
-        for (const freeze of freezes)
-          output.say('', `Frozen since ${freeze.since || 'an unknown time'}: ${describeFreeze(freeze)}`, 'busy')
-        if (cancel) output.say('', `It has been cancelled ${describeRequest(cancel)}.`, 'busy')
+        for (const line of describeRequests(seen.requests)) output.say('', line, 'busy')
         if (run) printRun(context, run, now)
         printNodes(context, nodes, now)
         if (excluded.length > 0) output.say('', describeExcluded(excluded, input))
