@@ -51,7 +51,7 @@ describe.concurrent('after an abort', { timeout: 400_000 }, () => {
     world.script('worker-4', 'hold')
     const run = world.maintain('--context prod')
     await run.runsFor('worker-4')
-    await world.power('worker-1', 'off')
+    await world.annotate('worker-1', { [NODE_ANNOTATIONS.neverReady]: 'true' })
     await run.reaches('worker-1 is down', async () => !hasReadyCondition(await world.node('worker-1')))
     world.release('worker-4')
     expect(await expectEnd(run, 9, 'whether the command has taken worker-1 down')).not.toContain('--skip')
