@@ -7,7 +7,7 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
-import { readRun } from '../../../src/operator/maintain/run-store.ts'
+import { readRun } from '../../../src/runs/run-store.ts'
 import { startCuttingProxy } from '../../support/fakes/cutting-proxy.ts'
 import type { MaintainWorld } from '../../support/harness/maintain-world.ts'
 import {

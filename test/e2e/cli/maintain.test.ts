@@ -8,7 +8,7 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
-import { readRun } from '../../../src/operator/maintain/run-store.ts'
+import { readRun } from '../../../src/runs/run-store.ts'
 import { startCuttingProxy } from '../../support/fakes/cutting-proxy.ts'
 import type { MaintainRun, MaintainWorld } from '../../support/harness/maintain-world.ts'
 import {

@@ -20,14 +20,8 @@ import { sameStatus } from '../../../../core/status-equality.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
 import { deleteExact } from '../../../../kube/delete-exact.ts'
 import { leaderClient } from '../../../../kube/election/leader-client.ts'
-import {
-  findBrokenNodes,
-  hasTraces,
-  listNodes,
-  releaseNodes,
-  suspectNodes,
-} from '../../../../operator/maintain/node-marks.ts'
-import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
+import { findBrokenNodes, hasTraces, listNodes, releaseNodes, suspectNodes } from '../../../../runs/node-marks.ts'
+import type { StoredRun } from '../../../../runs/run-store.ts'
 import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
 import { nodesToGiveBack } from './retirement.ts'
 import {

@@ -19,9 +19,9 @@ import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.t
 import { lateRebootOf } from '../../../../core/nodes/state/command.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { note } from '../../../../core/nodes/state/step.ts'
-import { plannedNodes } from '../../../../operator/maintain/choose-nodes.ts'
-import { hasTraces } from '../../../../operator/maintain/node-marks.ts'
-import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
+import { plannedNodes } from '../../../../runs/choose-nodes.ts'
+import { hasTraces } from '../../../../runs/node-marks.ts'
+import type { StoredRun } from '../../../../runs/run-store.ts'
 import type { MaintainRequest } from './request.ts'
 
 interface Planned {

@@ -29,7 +29,7 @@ import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../..
 import { describeRequest } from '../../../../core/maintain/requests.ts'
 import { leaderClient } from '../../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
-import { listNodes, releaseNodes } from '../../../../operator/maintain/node-marks.ts'
+import { listNodes, releaseNodes } from '../../../../runs/node-marks.ts'
 import { interruptCode } from '../../../interrupt.ts'
 import { causeText } from '../../../terminal/live/watch-operation.ts'
 import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'

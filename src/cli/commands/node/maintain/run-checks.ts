@@ -8,7 +8,7 @@ import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../../..
 import type { CommandOutcome, RunOptions } from '../../../../core/maintain/record.ts'
 import { valuesOf } from '../../../../core/maintain/targets.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
-import type { RunnerChecks } from '../../../../operator/maintain/runner-checks.ts'
+import type { RunnerChecks } from '../../../../runs/runner-checks.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import type { CommandCluster, CommandSession } from './command-cluster.ts'
 import { lastLineReader, runWithOutput } from './node-command.ts'

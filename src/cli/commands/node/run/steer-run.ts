@@ -12,9 +12,9 @@ import {
   type RunState,
   workerOf,
 } from '../../../../core/maintain/run-life.ts'
-import { observePresence, type Presence, updateLease } from '../../../../operator/maintain/run-lock.ts'
-import { readRun } from '../../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
+import { observePresence, type Presence, updateLease } from '../../../../runs/run-lock.ts'
+import { readRun } from '../../../../runs/run-store.ts'
 import { type CommandContext, type CommandInput, durationOption, stringOption } from '../../../define-command.ts'
 import { askUser, clusterError, connectUserCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { EXIT, UserError } from '../../../user-error.ts'

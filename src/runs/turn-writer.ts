@@ -1,18 +1,18 @@
 /** Writes the outcome of each node's turn to that node, where it outlasts the run. */
 
-import { NODES, type Node } from '../../api/builtin/node.ts'
-import { Annotation } from '../../api/v1alpha1/labels.ts'
-import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
-import type { ClusterSession } from '../../controllers/cluster/sessions.ts'
-import { isRefusal } from '../../controllers/cluster/write-node.ts'
-import { recordAtNode } from '../../controllers/node-operation/node-events.ts'
-import { type LastTurn, planLastTurns } from '../../core/maintain/last-turn.ts'
-import type { CommandRecord, RunRecord } from '../../core/maintain/record.ts'
-import { momentOf } from '../../core/nodes/state/run-facts.ts'
-import { note } from '../../core/nodes/state/step.ts'
-import type { Clock } from '../../kube/clock.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { NODES, type Node } from '../api/builtin/node.ts'
+import { Annotation } from '../api/v1alpha1/labels.ts'
+import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
+import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
+import type { ClusterSession } from '../controllers/cluster/sessions.ts'
+import { isRefusal } from '../controllers/cluster/write-node.ts'
+import { recordAtNode } from '../controllers/node-operation/node-events.ts'
+import { type LastTurn, planLastTurns } from '../core/maintain/last-turn.ts'
+import type { CommandRecord, RunRecord } from '../core/maintain/record.ts'
+import { momentOf } from '../core/nodes/state/run-facts.ts'
+import { note } from '../core/nodes/state/step.ts'
+import type { Clock } from '../kube/clock.ts'
+import { isKubeError } from '../kube/errors.ts'
 
 export interface TurnStore {
   record: RunRecord

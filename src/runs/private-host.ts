@@ -2,20 +2,20 @@
  * Runs an API server in this process to store the ManagedCluster and NodeOperation of a maintenance run. Its
  * credentials stay in memory.
  */
-import { CONFIG_MAPS } from '../../api/builtin/core.ts'
-import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
-import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
-import { fnv1a64 } from '../../base/fnv.ts'
-import type { ControllerDeps } from '../../controllers/deps.ts'
-import { describeRequest, type RunRequest } from '../../core/maintain/requests.ts'
-import { renderFreeze } from '../../core/nodes/state/freeze.ts'
-import { createPki, renderKubeconfig, startControlPlane } from '../../embedded-kubernetes/control-plane/index.ts'
-import type { KubeClient } from '../../kube/client/client.ts'
-import { createKubeClient } from '../../kube/client/kube-client.ts'
-import type { Clock } from '../../kube/clock.ts'
-import { ignoreNotFound } from '../../kube/get-if-present.ts'
-import { installCustomResources } from '../../kube/install-custom-resources.ts'
+import { CONFIG_MAPS } from '../api/builtin/core.ts'
+import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
+import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
+import { fnv1a64 } from '../base/fnv.ts'
+import type { ControllerDeps } from '../controllers/deps.ts'
+import { describeRequest, type RunRequest } from '../core/maintain/requests.ts'
+import { renderFreeze } from '../core/nodes/state/freeze.ts'
+import { createPki, renderKubeconfig, startControlPlane } from '../embedded-kubernetes/control-plane/index.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { createKubeClient } from '../kube/client/kube-client.ts'
+import type { Clock } from '../kube/clock.ts'
+import { ignoreNotFound } from '../kube/get-if-present.ts'
+import { installCustomResources } from '../kube/install-custom-resources.ts'
 
 /** A schema that accepts anything, because the published CRDs reject a run's `command` provider. Only this process writes to the server. */
 const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }

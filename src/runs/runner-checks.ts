@@ -1,9 +1,9 @@
 /** Lets the health monitor run the `--healthy-if` and `--next-if` commands of a run. */
 
-import type { Node } from '../../api/builtin/node.ts'
-import type { AsyncCheck } from '../../controllers/cluster/health/check.ts'
-import { describeEnding, type RunCheck } from '../../core/maintain/checks.ts'
-import type { CommandOutcome } from '../../core/maintain/record.ts'
+import type { Node } from '../api/builtin/node.ts'
+import type { AsyncCheck } from '../controllers/cluster/health/check.ts'
+import { describeEnding, type RunCheck } from '../core/maintain/checks.ts'
+import type { CommandOutcome } from '../core/maintain/record.ts'
 
 export interface RunnerChecks {
   readonly all: readonly RunCheck[]

@@ -3,15 +3,15 @@
  * stores no address or key, and its receivers end with its process.
  */
 
-import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import type { Receiver } from '../../api/v1alpha1/notifications.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type Endpoint, sendNotification } from '../../controllers/notifications/send.ts'
-import type { ClusterRef } from '../../core/notifications/payloads.ts'
-import { type Attempt, type Outbox, planOutbox, type Send } from '../../core/notifications/plan-outbox.ts'
-import type { Notification } from '../../core/notifications/transitions.ts'
-import type { Clock } from '../../kube/clock.ts'
-import { environmentProxy } from '../../net/request.ts'
+import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
+import type { Receiver } from '../api/v1alpha1/notifications.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
+import { type Endpoint, sendNotification } from '../controllers/notifications/send.ts'
+import type { ClusterRef } from '../core/notifications/payloads.ts'
+import { type Attempt, type Outbox, planOutbox, type Send } from '../core/notifications/plan-outbox.ts'
+import type { Notification } from '../core/notifications/transitions.ts'
+import type { Clock } from '../kube/clock.ts'
+import { environmentProxy } from '../net/request.ts'
 
 export interface RunReceiver extends Receiver {
   readonly endpoint: Endpoint

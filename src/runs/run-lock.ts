@@ -1,18 +1,18 @@
 /** Holds the Kubernetes Lease that lets only one `kobe node maintain` or `kobe node retire` run on a cluster at a time. */
 
-import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
-import { CONFIG_MAPS } from '../../api/builtin/core.ts'
-import { Annotation } from '../../api/v1alpha1/labels.ts'
-import { errorMessage } from '../../base/error-message.ts'
-import { RUN_OBJECT } from '../../core/maintain/record.ts'
-import { type RunRequests, requestsOf } from '../../core/maintain/requests.ts'
-import type { LeaseSighting } from '../../core/maintain/run-life.ts'
-import type { KubeClient } from '../../kube/client/client.ts'
-import { isLoginError } from '../../kube/client/connection.ts'
-import type { Clock } from '../../kube/clock.ts'
-import { LeaseLock } from '../../kube/election/lease-lock.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { getIfPresent } from '../../kube/get-if-present.ts'
+import { type CoordinationLease, LEASES } from '../api/builtin/coordination.ts'
+import { CONFIG_MAPS } from '../api/builtin/core.ts'
+import { Annotation } from '../api/v1alpha1/labels.ts'
+import { errorMessage } from '../base/error-message.ts'
+import { RUN_OBJECT } from '../core/maintain/record.ts'
+import { type RunRequests, requestsOf } from '../core/maintain/requests.ts'
+import type { LeaseSighting } from '../core/maintain/run-life.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { isLoginError } from '../kube/client/connection.ts'
+import type { Clock } from '../kube/clock.ts'
+import { LeaseLock } from '../kube/election/lease-lock.ts'
+import { isKubeError } from '../kube/errors.ts'
+import { getIfPresent } from '../kube/get-if-present.ts'
 
 const TERM = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000 }
 const RENEW_MS = 2_000
