@@ -6,7 +6,7 @@ import { idleFacts } from '../controllers/cluster/members.ts'
 import { nodeSaysDoNotDisrupt } from '../core/drain/do-not-disrupt.ts'
 import { failuresOf, withFailures } from '../core/maintain/failures.ts'
 import { isRecent } from '../core/maintain/last-turn.ts'
-import { retakenNodes, startedAnew, stuckNodes } from '../core/maintain/next-night.ts'
+import { plannedNodes, retakenNodes, startedAnew, stuckNodes } from '../core/maintain/next-night.ts'
 import { isSuspectOfRun, nodesByName } from '../core/maintain/node-changes.ts'
 import { type Failure, isFinished, isSkipped, type RunRecord, unprovenNodes } from '../core/maintain/record.ts'
 import { interruptedTest } from '../core/maintain/resume.ts'
@@ -39,9 +39,6 @@ export interface Choice {
   /** Whether a schedule has replaced its unfinished run with a new one. */
   readonly isRenewed?: boolean
 }
-
-export const plannedNodes = ({ batches }: RolloutPlan): string[] =>
-  batches.flatMap(({ nodes }) => nodes.map(({ name }) => name))
 
 const nodesOfPlan = (plan: RolloutPlan): string[] => [...plannedNodes(plan), ...plan.leftOut.map(({ node }) => node)]
 

@@ -53,7 +53,7 @@ interface OperationRunnerOptions extends CommandProviderOptions {
   /** The run's lock, which has the freezes and the cancellation that people have requested. */
   readonly lock: { readonly requests: RunRequests }
   /** Starts the API server that stores the run's ManagedCluster and NodeOperation. Default: an in-memory server in this process. */
-  readonly startHost?: typeof startPrivateHost
+  readonly startHost?: typeof startPrivateHost | undefined
   readonly clock: Clock
   readonly log: Log
 }

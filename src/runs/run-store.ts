@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
 import { createKeyedQueue } from '../base/keyed-queue.ts'
+import type { FoundRun } from '../core/maintain/prepare.ts'
 import { type CommandRecord, RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
 import { fromStored, rememberedEntry, type StoredRecord, toStored } from '../core/maintain/stored-record.ts'
 import type { KubeClient } from '../kube/client/client.ts'
@@ -27,12 +28,8 @@ function keyOf({ onNodes, failures, options: { skip, retirement } }: StoredRecor
   return retirement ? KEYS.retirement : KEYS.maintenance
 }
 
-export interface StoredRun {
+export interface StoredRun extends FoundRun {
   readonly object: ConfigMap
-  /** The parsed record, or undefined if the ConfigMap was edited by hand or has an unknown format. */
-  readonly record: RunRecord | undefined
-  /** The identity of the process that last wrote the record. */
-  readonly writer: string
   /** The entries of `record.commands` that came from the nodes. */
   readonly remembered: ReadonlyMap<string, CommandRecord>
 }

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { someOf } from '../../base/some-of.ts'
-import { KubeconfigError } from '../../kube/client/connection.ts'
+import { KubeconfigError, LOG_IN } from '../../kube/client/connection.ts'
 import type { ClosableKubeClient, KubeClientOptions } from '../../kube/client/kube-client.ts'
 import { KUBECTL_PATIENCE } from '../../kube/client/kube-client.ts'
 import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
@@ -66,12 +66,11 @@ export const describeCluster = ({ context, server }: UserCluster): string => `Co
 export function clusterError({ context, server }: UserCluster, cause: unknown, ifForbidden: string): unknown {
   if (!isKubeError(cause)) return cause
   const what = `cannot use the cluster of context ${context} at ${server}`
-  const logIn = 'log in again, and check the result with `kubectl get nodes`'
   if (cause.cause instanceof KubeconfigError)
-    return new UserError(what, { why: cause.cause.message, fix: logIn, exitCode: EXIT.auth, cause })
+    return new UserError(what, { why: cause.cause.message, fix: LOG_IN, exitCode: EXIT.auth, cause })
   const fixes: Partial<Record<KubeErrorCode, string>> = {
     Forbidden: ifForbidden,
-    Unauthorized: logIn,
+    Unauthorized: LOG_IN,
     Gone: 'the API server keeps discarding a list before its last page is read: try again, or from a faster connection',
     TooManyRequests: 'the API server is throttling requests: try again later',
   }
@@ -81,16 +80,4 @@ export function clusterError({ context, server }: UserCluster, cause: unknown, i
     exitCode: isKubeError(cause, 'Unauthorized', 'Forbidden') ? EXIT.auth : EXIT.unavailable,
     cause,
   })
-}
-
-/** Returns the name under which the cluster knows the user. It comes from a SelfSubjectReview, which needs Kubernetes 1.28 or later. */
-export async function askUser({ client, context }: UserCluster, signal: AbortSignal): Promise<string> {
-  const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
-  const answer = await client
-    .raw('POST', `/apis/${review.apiVersion}/selfsubjectreviews`, review, { signal })
-    .catch((error: unknown) => {
-      if (!isKubeError(error)) throw error
-    })
-  const user = (answer as { status?: { userInfo?: { username?: string } } } | undefined)?.status?.userInfo?.username
-  return user ?? `the user of context ${context}`
 }

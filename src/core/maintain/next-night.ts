@@ -8,6 +8,9 @@ import type { RolloutPlan } from '../nodes/state/cluster-insight.ts'
 import { failuresOf, withFailures } from './failures.ts'
 import { type CommandRecord, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
 
+export const plannedNodes = ({ batches }: RolloutPlan): string[] =>
+  batches.flatMap(({ nodes }) => nodes.map(({ name }) => name))
+
 /** Returns the nodes whose turn the plan expects to fail or to wait. */
 export const blockedNodes = ({ batches }: RolloutPlan): string[] =>
   batches.flatMap(({ nodes, waitsFor }) =>

@@ -52,3 +52,5 @@ export class KubeconfigError extends Error {
 /** Returns true if a request has failed because there were no credentials, or because the server has rejected them. */
 export const isLoginError = (error: unknown): boolean =>
   isKubeError(error) && (error.code === 'Unauthorized' || error.cause instanceof KubeconfigError)
+
+export const LOG_IN = 'log in again, and check the result with `kubectl get nodes`'

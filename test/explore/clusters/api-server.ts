@@ -134,6 +134,7 @@ export class FakeApiServer extends MemoryApiServer {
     const [, namespace = '', name = '', verb] = /namespaces\/(.+)\/pods\/(.+)\/(binding|eviction)/.exec(path) ?? []
     if (verb === 'eviction') return this.#evict({ namespace, name }, body.deleteOptions)
     if (verb === 'binding') return this.#bind(body)
+    if (path.endsWith('/selfsubjectaccessreviews')) return { status: { allowed: true } }
     if (path === '/version') return { gitVersion: 'v1.36.3' }
     if (path.startsWith('/readyz') || path.startsWith('/livez')) return 'ok'
     const resources = [...this.collections.values()]

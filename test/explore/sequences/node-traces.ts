@@ -27,14 +27,14 @@ const inParts = (partsOf: (cell: Cell) => readonly Part[]): Way => ({
     world.stopOperator()
     let ending: Ending = {}
     for (const { script, failsOn, diesWhen } of partsOf(cell)) {
-      const options: Partial<RunOptions> = { maxUnavailable: 3, soak: '2s', commandDigest: script }
+      const options: Partial<RunOptions> = { maxUnavailable: 3, soak: '2s' }
       const command = async (node: string): Promise<number> => {
         cell.note(`${script} runs for ${node}`)
         if (node === failsOn) return 1
         await reboot(cell, node)
         return 0
       }
-      ending = await runVirtually(world, { options, command, ...(diesWhen && { diesWhen }) })
+      ending = await runVirtually(world, { options, script, command, ...(diesWhen && { diesWhen }) })
       cell.note(ending.isKilled ? 'Kobe is killed' : `the part ends: ${ending.message}`)
     }
     return ending

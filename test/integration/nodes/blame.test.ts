@@ -5,10 +5,8 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
-import { findBrokenNodes } from '../../../src/runs/node-marks.ts'
-import { readRun } from '../../../src/runs/run-store.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
-import { runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
+import { abortVirtually, type RunWorld, runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
 import type { Cell } from '../../support/safeguards/cell.ts'
 import { deployment } from '../../support/safeguards/hazard.ts'
 import { runCell } from '../../support/safeguards/run-cell.ts'
@@ -17,7 +15,9 @@ import { reboot, WAYS } from '../../support/safeguards/ways.ts'
 type Maintain = (run?: VirtualRun) => Promise<Stored>
 
 /** Runs `act` in a cluster of five workers. `commands` lists the nodes for which a command has started. */
-async function inCluster(act: (cell: Cell, maintain: Maintain, commands: string[]) => Promise<void>): Promise<void> {
+async function inCluster(
+  act: (cell: Cell, maintain: Maintain, commands: string[], world: RunWorld) => Promise<void>,
+): Promise<void> {
   const hazard = { chosen: 5, apps: [deployment('web', 5)], expects: () => ({ ends: 'either' as const }) }
   await runCell(hazard, {
     ...WAYS.maintain,
@@ -33,7 +33,7 @@ async function inCluster(act: (cell: Cell, maintain: Maintain, commands: string[
           },
         })
       world.stopOperator()
-      await act(cell, maintain, commands)
+      await act(cell, maintain, commands, world)
       return { phase: 'Failed' }
     },
   })
@@ -100,7 +100,7 @@ describe.each([false, true])('with reboots: %s', (reboots) => {
 })
 
 test('an abort names the node that the command of a resume has broken, although an earlier part was proven', () =>
-  inCluster(async (cell, maintain, commands) => {
+  inCluster(async (cell, maintain, commands, world) => {
     await maintain({ isCancelledWhen: () => commands.length === 2 })
     async function breakNode(name: string): Promise<number> {
       cell.patchNode(name, { metadata: { annotations: { [NODE_ANNOTATIONS.noImage]: 'true' } } })
@@ -108,8 +108,7 @@ test('an abort names the node that the command of a resume has broken, although 
     }
     const isFailing = (): boolean => JSON.stringify(cell.api.all(PODS)).includes('ImagePullBackOff')
     expect((await maintain({ command: breakNode, isCancelledWhen: isFailing })).phase).toBe('Cancelled')
-    const client = cell.api.client()
-    const broken = await findBrokenNodes(client, (await readRun(client))?.record, cell.api.all(NODES), cell.clock.now())
+    const { broken } = (await abortVirtually(world, 'maintain')).leftovers
     expect(broken).toEqual(commands.slice(2))
     expect(broken).toHaveLength(1)
   }))
@@ -165,6 +164,6 @@ describe.each(['ToBeDeletedByClusterAutoscaler', 'karpenter.sh/disrupted'])('a n
     inCluster(async (cell, maintain, commands) => {
       doom(cell, 'worker-1')
       const ended = await maintain({ onlyIf: (node) => Number(node !== 'worker-1') })
-      expect([commands, ended.result.leftOut]).toMatchObject([[], [{ name: 'worker-1', reason: 'BeingRemoved' }]])
+      expect([commands, ended.plan.leftOut]).toMatchObject([[], [{ node: 'worker-1', reason: 'BeingRemoved' }]])
     }))
 })

@@ -73,7 +73,7 @@ function watch(world: MessyWorld, apps: readonly App[]) {
     evictions,
     commands,
     retire,
-    abort: (selector?: typeof OLD_POOL) => abortVirtually(world, selector),
+    abort: (selector?: typeof OLD_POOL) => abortVirtually(world, 'retire', selector),
     addNode(name: string, more: Partial<NodeSpec> = {}): void {
       api.create(NODES, renderNode({ name, ...more, labels: { pool: 'new', ...more.labels } }))
     },

@@ -78,7 +78,7 @@ async function byMaintain(world: MessyWorld, request: Request, crashed: () => vo
         command: [isOfNode ? '{node}' : ''],
       })),
       async answer({ name }, node, signal) {
-        const answer = checkNamed(checks, name).passes(node?.metadata.name)
+        const answer = checkNamed(checks, name).passes(node)
         if (answer !== 'hangs') return Number(!answer)
         await world.clock.after(MINUTE_MS, signal)
         return 'TimedOut'

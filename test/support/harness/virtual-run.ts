@@ -1,31 +1,25 @@
-/** Runs the runner of `kobe node maintain` or `kobe node retire` in a world of `inWorld`, on its virtual clock, with functions in place of the commands. */
+/** Calls the run of `kobe node maintain` or `kobe node retire` in a world of `inWorld`, on its virtual clock, with functions in place of the commands. */
 
-import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import type { NodeSelector } from '../../../src/api/v1alpha1/managed-cluster.ts'
-import { RUN_DEFAULTS } from '../../../src/cli/commands/node/maintain/maintain-options.ts'
-import { nodesToGiveBack } from '../../../src/cli/commands/node/maintain/retirement.ts'
 import type { RunCheck } from '../../../src/core/maintain/checks.ts'
-import { mayStillRun, withFinishedNodes } from '../../../src/core/maintain/command-stage.ts'
-import type { CommandOutcome, RunOptions, RunRecord } from '../../../src/core/maintain/record.ts'
-import { RUN_OBJECT, unfinishedCommands } from '../../../src/core/maintain/record.ts'
-import { resumedRecord } from '../../../src/core/maintain/resume.ts'
-import { nodesToRetire } from '../../../src/core/maintain/retired-nodes.ts'
+import type { MaintainRequest } from '../../../src/core/maintain/maintain-request.ts'
+import { type CommandOutcome, type RunOptions, unfinishedCommands } from '../../../src/core/maintain/record.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import { afterTimer, type Clock } from '../../../src/kube/clock.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import type { Log } from '../../../src/kube/log.ts'
-import { type Answers, chooseNodes, plannedNodes } from '../../../src/runs/choose-nodes.ts'
-import { releaseNodes } from '../../../src/runs/node-marks.ts'
-import { OperationRunner } from '../../../src/runs/operation-runner.ts'
-import { RunLock } from '../../../src/runs/run-lock.ts'
-import { RunStore, readRun } from '../../../src/runs/run-store.ts'
-import type { RunnerChecks } from '../../../src/runs/runner-checks.ts'
+import type { Call, Caller, RunCluster } from '../../../src/runs/caller.ts'
+import { type Outcome, performRun } from '../../../src/runs/run.ts'
+import { readRun } from '../../../src/runs/run-store.ts'
 import { FakeApiServer, type Stored } from '../../explore/clusters/api-server.ts'
 import type { FakeClock } from '../fakes/fake-clock.ts'
 
-const MINUTE_MS = 60_000
+/** How long a process takes to start. */
+const START_MS = 400
 const STEP_MS = 2_000
-const MAX_RUN_MS = 180 * MINUTE_MS
+const MAX_RUN_MS = 180 * 60_000
+const ONLY_IF = ['only-if', '{node}']
 
 export interface RunWorld {
   readonly api: FakeApiServer
@@ -36,29 +30,21 @@ export interface RunWorld {
 export interface VirtualRun {
   readonly options?: Partial<RunOptions>
   readonly checks?: readonly RunCheck[]
-  readonly answer?: RunnerChecks['run']
+  readonly answer?: (check: RunCheck, node: string | undefined, signal: AbortSignal) => Promise<CommandOutcome>
   /** Default: it reboots the node. */
   readonly command?: (node: string) => Promise<CommandOutcome>
+  /** The argument of the command, by which a resume can tell that it has changed. */
+  readonly script?: string
   readonly retry?: readonly string[]
+  /** Default: the nodes whose command was running when Kobe was killed, as a user would answer who has looked at them. */
+  readonly assumeDone?: readonly string[]
   /** Returns the exit code of `--only-if` for a node. */
   readonly onlyIf?: (node: string) => number
-  /** Chooses the nodes of a retirement. */
-  readonly selector?: NodeSelector
+  readonly selector?: NodeSelector | undefined
   /** The run is cancelled as soon as this returns true. */
   readonly isCancelledWhen?: () => boolean
   /** The process is killed as soon as this returns true for the operation's status. */
   readonly diesWhen?: (status: Stored) => boolean
-}
-
-/** Moves the clock until the promise has settled. */
-async function driven<T>({ clock }: RunWorld, promise: Promise<T>): Promise<T> {
-  let isSettled = false
-  const result = promise.finally(() => {
-    isSettled = true
-  })
-  result.catch(() => undefined)
-  while (!isSettled) await clock.advance(100)
-  return await result
 }
 
 async function reboot({ api, clock }: RunWorld, name: string): Promise<CommandOutcome> {
@@ -69,121 +55,128 @@ async function reboot({ api, clock }: RunWorld, name: string): Promise<CommandOu
   return 0
 }
 
-function firstRecord({ api, clock }: RunWorld, { options, selector }: VirtualRun): RunRecord {
+/** Returns the command line that starts the run, or that resumes the one which the cluster has. */
+async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<MaintainRequest> {
+  const { options: { scheduled = false, ...options } = {}, retry = [], script = 'patch', selector } = run
+  const { record } = (await readRun(api.client())) ?? {}
+  const unknown = (record ? unfinishedCommands(record) : []).flatMap(([name, { outcome, retirement }]) =>
+    outcome === undefined && !retirement?.isEmptied && !retry.includes(name) ? name : [],
+  )
+  const { assumeDone = unknown } = run
   return {
-    id: `maintain-${clock.now()}`,
-    startedAt: new Date(clock.now()).toISOString(),
-    options: { ...RUN_DEFAULTS, settleTime: '0s', ...options },
+    verb: options.retirement ? 'retire' : 'maintain',
+    mode: record && (!scheduled || retry.length + assumeDone.length > 0) ? 'resume' : 'start',
+    isScheduled: scheduled,
+    command: options.retirement?.hasCommand === false ? [] : ['sh', script, '{node}'],
+    program: 'sh',
+    onlyIf: run.onlyIf && ONLY_IF,
+    checks: run.checks ?? [],
+    hasSelectors: selector !== undefined,
     selection: { groups: ['workers'], restart: { when: 'Always' }, ...(selector && { selector }) },
-    ...(selector && { nodes: nodesToRetire(selector, api.all(NODES)) }),
-    commands: new Map(),
+    options: { settleTime: '0s', ...options },
+    retry,
+    assumeDone,
+    ...{ dropsChecks: false, retriesChanged: false, checksHosts: false, isDryRun: false },
+    ...{ clusterOptions: [], overrideWords: [] },
   }
 }
 
-function answersOf(onlyIf: (node: string) => number, nodes: readonly Stored[]): Answers {
-  const { unneeded = [], unanswered = [] } = Object.groupBy(
-    nodes.map(({ metadata: { name } }) => ({ node: name, why: `--only-if exited with ${onlyIf(name)}` })),
-    ({ node }) => ['needed', 'unneeded'][onlyIf(node)] ?? 'unanswered',
-  )
-  return { unneeded, unanswered }
-}
-
-/** Starts a run, or resumes the one that the cluster has. It returns the operation's last status, and its timeline. */
-export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
-  const { api, clock, log } = world
-  const { options = {}, retry = [], command = (node) => reboot(world, node) } = run
-  const life = new AbortController()
-  const target = api.client(() => {
-    if (life.signal.aborted) throw new KubeError('Unreachable', 'the process is dead')
+/** Returns what a process reaches the world through. Once `life` is aborted, no timer of it fires and no request of it arrives. */
+function connect({ api, clock, log }: RunWorld, life: AbortSignal): { cluster: RunCluster; log: Log } {
+  const setTimer: Clock['setTimer'] = (ms, fn) => clock.setTimer(ms, () => life.aborted || fn())
+  const client = () => ({
+    ...api.client(() => {
+      if (life.aborted) throw new KubeError('Unreachable', 'the process is dead')
+    }),
+    close: () => undefined,
+    disconnect: () => undefined,
   })
-  const lock = new RunLock(target, `process at ${clock.now()}`, clock)
-  await driven(
-    world,
-    lock.acquire(life.signal, () => undefined),
-  )
-  const stored = await readRun(target)
-  const resumed = stored?.record && withFinishedNodes(stored.record, api.all(NODES))
-  // The CLI refuses a resume until the user has confirmed a retiring command whose outcome is unknown.
-  const assumeDone = (resumed ? unfinishedCommands(resumed) : []).flatMap(([name, one]) =>
-    one.retirement && !one.retirement.isEmptied && mayStillRun(one) && !retry.includes(name) ? name : [],
-  )
-  const record = resumed
-    ? resumedRecord(resumed, api.all(NODES), { options, retry, assumeDone }, clock.now())
-    : firstRecord(world, run)
-  const store = new RunStore(target, lock, record, stored)
-  const runner = await driven(
-    world,
-    OperationRunner.start({
-      store,
-      lock,
-      clock,
-      log,
-      target,
-      clientAt: () => Object.assign(api.client(), { close: () => undefined }) as Stored,
-      leftOut: new Map(),
-      retried: retry,
-      run: (node) => command(node.metadata.name),
-      checks: { all: run.checks ?? [], timeoutMs: MINUTE_MS, run: run.answer ?? (async () => 0) },
-      startHost: async () => ({ client: new FakeApiServer(clock).client(), close: async () => undefined }),
-    }),
-  )
-  const { onlyIf } = run
-  const renewal = { id: `maintain-${clock.now()}`, startedAt: new Date(clock.now()).toISOString() }
-  const { plan } = await driven(
-    world,
-    chooseNodes({
-      ...{ runner, store, nodes: api.all(NODES), signal: life.signal },
-      ask: onlyIf && (async (nodes) => answersOf(onlyIf, nodes)),
-      renew: resumed && options.scheduled ? () => ({ ...renewal, options: record.options }) : undefined,
-    }),
-  )
-  const die = async (): Promise<void> => {
-    life.abort()
-    lock.lost ??= 'the process is dead'
-    await driven(world, runner.close())
+  const own: Log = {
+    ...log,
+    // A failed poll is only retried in the product, but here it is a defect.
+    warn: (fields, message) => life.aborted || log[message === 'trying again' ? 'error' : 'warn'](fields, message),
+    error: (fields, message) => life.aborted || log.error(fields, message),
+    child: () => own,
   }
-  if (run.selector !== undefined && plan.refused !== undefined) {
-    await driven(world, lock.release())
-    await die()
-    return { phase: 'Refused', message: plan.refused.message, plan } as Stored
+  const after: Clock['after'] = (ms, signal) => afterTimer(setTimer, ms, signal)
+  const ownClock = { now: () => clock.now(), monotonic: () => clock.monotonic(), setTimer, after }
+  return {
+    cluster: { client: client(), clientAt: client as Stored, clock: ownClock, context: 'virtual', server: 'virtual' },
+    log: own,
   }
-  store.record = { nodes: plannedNodes(plan), ...store.record }
-  await store.save()
-  await driven(
-    world,
-    runner.begin(() => undefined),
-  )
-  const deadline = clock.now() + MAX_RUN_MS
-  const status = (): Stored => runner.operation?.status ?? {}
-  while (!runner.isOver && !run.diesWhen?.(status())) {
-    if (clock.now() > deadline) throw new Error(`the run does not end: ${status().message}`)
-    if (run.isCancelledWhen?.() && !runner.operation?.spec.cancel) await runner.cancel()
-    await Promise.all([
-      runner.poll().catch((err: unknown) => log.error({ err }, 'a poll failed')),
-      clock.advance(STEP_MS),
-    ])
-  }
-  const result = { ...status(), plan, timeline: await runner.timeline(), isKilled: !runner.isOver }
-  if (runner.isOver) {
-    store.record = withFinishedNodes(store.record, api.all(NODES))
-    await driven(world, runner.halt())
-    await runner.save()
-    await runner.keepTurns(true)
-    await runner.save()
-    const isFinal = result.phase === 'Succeeded'
-    await releaseNodes(target, api.all(NODES), { record: store.record, isFinal, now: clock.now() })
-    if (isFinal) await store.remove()
-    await driven(world, runner.close())
-    await driven(world, lock.release())
-  } else await die()
-  return result
 }
 
-/** Does what `kobe node retire --abort` does. */
-export async function abortVirtually({ api, clock }: RunWorld, selector?: NodeSelector): Promise<void> {
-  const stored = await readRun(api.client())
-  const nodes = api.all(NODES)
-  const givesBack = new Set(nodesToGiveBack(selector, stored?.record, nodes).givenBack)
-  await releaseNodes(api.client(), nodes, { record: stored?.record, isFinal: true, givesBack, now: clock.now() })
-  if (stored !== undefined) api.delete(CONFIG_MAPS, RUN_OBJECT)
+async function answerOf({ checks = [], answer, onlyIf }: VirtualRun, call: Call): Promise<CommandOutcome> {
+  const node = call.values?.node
+  if (call.command === ONLY_IF) return onlyIf!(node!)
+  return (await answer?.(checks.find(({ command }) => command === call.command)!, node, call.signal)) ?? 0
+}
+
+/** Performs the request, and moves the clock until it has an outcome or its process is killed. */
+async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRun) {
+  const { clock } = world
+  const { command = (node) => reboot(world, node), script = 'patch' } = run
+  const [life, cancel] = [new AbortController(), new AbortController()]
+  const { cluster, log } = connect(world, life.signal)
+  const seen: { plan?: Stored; status?: Stored; outcome?: Outcome; failure?: unknown } = {}
+  const caller: Caller = {
+    ...{ identity: `process at ${clock.now()}`, host: 'laptop', receivers: [] },
+    ...{ cancel: cancel.signal, kill: new AbortController().signal },
+    ...{ until: () => undefined, say: () => undefined, showCheck: () => undefined, keepReport: () => undefined },
+    surroundings: async () => ({ own: [], ownBootId: undefined, server: { host: 'virtual', addresses: [] } }),
+    confirm: async () => undefined,
+    causeOf: ({ message }) => message,
+    async showPlan({ plan }) {
+      seen.plan = plan
+    },
+    runCommand: ({ values }) => command(values.node),
+    capture: async (call) => ({ outcome: life.signal.aborted ? 0 : await answerOf(run, call), stdout: [], line: '' }),
+    follow() {
+      seen.status = {}
+      return {
+        note: () => undefined,
+        done: async () => undefined,
+        operation({ status = {} }) {
+          seen.status = status
+          if (status.finishedAt === undefined && run.diesWhen?.(status)) life.abort()
+          if (run.isCancelledWhen?.()) cancel.abort()
+        },
+      }
+    },
+    virtual: {
+      ...{ tickMs: STEP_MS, id: `maintain-${clock.now()}`, log, digestFor: (id) => `${id} ${script}` },
+      startHost: async () => ({ client: new FakeApiServer(cluster.clock).client(), close: async () => undefined }),
+    },
+  }
+  await clock.advance(START_MS)
+  performRun(request, cluster, caller).then(
+    (outcome) => Object.assign(seen, { outcome }),
+    (failure: unknown) => Object.assign(seen, { failure }),
+  )
+  for (const deadline = clock.now() + MAX_RUN_MS; !seen.outcome && !life.signal.aborted;) {
+    if ('failure' in seen) throw seen.failure
+    if (clock.now() > deadline) throw new Error(`the run does not end: ${seen.status?.message}`)
+    await clock.advance(seen.status && !seen.status.finishedAt ? STEP_MS : 100)
+  }
+  return seen
+}
+
+/**
+ * Starts a run, or resumes the one that the cluster has. It returns the operation's last status with its timeline, or the
+ * phase `Refused` or `Idle` if no operation has begun.
+ */
+export async function runVirtually(world: RunWorld, run: VirtualRun = {}): Promise<Stored> {
+  const { plan, status, outcome } = await perform(world, await requestOf(world, run), run)
+  const { ending, error } = outcome ?? {}
+  if (status) return { ...status, plan, error, timeline: ending?.timeline, isKilled: outcome === undefined }
+  const message = [error?.message, error?.advice.why].filter(Boolean).join(': ')
+  return { phase: error && error.kind !== 'Failed' ? 'Refused' : 'Idle', message, plan, error }
+}
+
+/** Does what `--abort` does. */
+export async function abortVirtually(world: RunWorld, verb: MaintainRequest['verb'], selector?: NodeSelector) {
+  const request = { ...(await requestOf(world, { selector })), verb, mode: 'abort' } as const
+  const { abort, error } = (await perform(world, request, {})).outcome!
+  if (error) throw error
+  return abort!
 }

@@ -5,7 +5,7 @@ import { someOf } from '../../../../base/some-of.ts'
 import type { DrillResult } from '../../../../core/drill/judge-drill.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
-import { isText } from '../maintain/session.ts'
+import { isText } from '../maintain/terminal.ts'
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`
 

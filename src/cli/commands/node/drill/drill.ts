@@ -28,7 +28,6 @@ import { LAUNCHER } from '../../../local-kobe/detach.ts'
 import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
 import { runRequest } from '../maintain/maintain.ts'
 import { parseRequest } from '../maintain/request.ts'
-import { refusal } from '../maintain/session.ts'
 import type { DrillOptions } from './drill-options.ts'
 import { drillOptions } from './drill-options.ts'
 import { printDrill, verdictOf } from './drill-result.ts'
@@ -36,6 +35,8 @@ import { refusedAs, withOwnCluster } from './own-cluster.ts'
 
 const HEARTBEAT_MS = 1_000
 const REFUSED = 'the drill is refused, and nothing was changed'
+
+const refusal = (why: string, fix: string): UserError => new UserError(REFUSED, { why, fix, exitCode: EXIT.refused })
 
 export function drill(context: CommandContext, input: CommandInput): Promise<ExitCode> {
   const options = drillOptions(input)
@@ -75,14 +76,13 @@ const listWorkers = async (client: KubeClient): Promise<Node[]> =>
 function requireUsable(workers: readonly Node[]): void {
   if (workers.length < 2)
     throw refusal(
-      REFUSED,
       `the cluster has ${plural(workers.length, 'worker')}, so evicted pods would have no place`,
       'start it with --nodes 3',
     )
   // A cordoned node with Kobe's own taints or annotations is skipped here. It belongs to another drill or rollout,
   // which a later check reports more precisely.
   const name = workers.find((node) => node.spec?.unschedulable && !hasTraces(node))?.metadata.name
-  if (name !== undefined) throw refusal(REFUSED, `${name} is cordoned`, `run \`kubectl uncordon ${name}\``)
+  if (name !== undefined) throw refusal(`${name} is cordoned`, `run \`kubectl uncordon ${name}\``)
 }
 
 function whyRefused(
@@ -95,7 +95,7 @@ function whyRefused(
   const [why] = targets.flatMap((target) => whyUntested(target, pods, names, hasHost) ?? [])
   return why === undefined
     ? undefined
-    : refusal(REFUSED, why, "run its pods on the workers; if they are an Ingress controller, add --header 'Host: NAME'")
+    : refusal(why, "run its pods on the workers; if they are an Ingress controller, add --header 'Host: NAME'")
 }
 
 function targetsOf({ urls, namespace }: DrillOptions, services: readonly Service[]): DrillTarget[] {
@@ -103,7 +103,6 @@ function targetsOf({ urls, namespace }: DrillOptions, services: readonly Service
     const target = drillTarget(url, services, namespace)
     if (typeof target !== 'string') return target
     throw refusal(
-      REFUSED,
       target,
       "write http://SERVICE.NAMESPACE:PORT/; for an Ingress, name its controller's Service, and add --header 'Host: NAME'",
     )
@@ -161,7 +160,6 @@ function requireUnblocked({ batches }: RolloutPlan, workers: number, isCareful: 
   const { pod, reason } = node.pods?.find((one) => one.verdict === 'DoesNotFit') ?? {}
   if (finding.kind !== 'NoRoom' || reason === undefined)
     throw refusal(
-      REFUSED,
       `the drain of ${node.name} would fail: ${finding.message}`,
       finding.kind === 'ZeroBudget' && !isCareful
         ? 'let the budget allow an eviction; or set the start-first annotation and also add --careful, because a plain drill ignores that annotation, as `kubectl drain` does'
@@ -169,7 +167,6 @@ function requireUnblocked({ batches }: RolloutPlan, workers: number, isCareful: 
     )
   const more = workers + 2 > MAX_REAL_NODES ? 'run fewer replicas' : `start the cluster with --nodes ${workers + 2}`
   throw refusal(
-    REFUSED,
     `the drain of ${node.name} would fail, because ${pod} has no other place: ${reason}`,
     `${more}; in this cluster, a claim ties its pod to one worker, so each replica with a claim needs a worker of its own`,
   )

@@ -16,9 +16,6 @@ import { type Fields, fieldsOf, text } from '../../../../kube/client/kubeconfig-
 import { mergeKubeconfigFiles } from '../../../../kube/client/kubeconfig-files.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
 import { UserError } from '../../../user-error.ts'
-import type { Session } from './session.ts'
-
-export type CommandSession = Session & { readonly commandCluster: CommandCluster }
 
 type RunCluster = Pick<UserCluster, 'context' | 'server' | 'credentials'>
 

@@ -3,13 +3,10 @@
 import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
 import { DEFAULT_ROOM } from '../../../../api/v1alpha1/make-room.ts'
 import { DEFAULT_JOB_TIMEOUT } from '../../../../api/v1alpha1/managed-cluster.ts'
+import { ASK_TIMEOUT, RUN_DEFAULTS } from '../../../../core/maintain/run-defaults.ts'
 import type { OptionDefinition } from '../../../define-command.ts'
 import { INTENDED_CHANGE_OPTIONS, OVERRIDE_OPTIONS } from '../../../nodes/override-options.ts'
 import { budgetOptions, SELECTOR_OPTIONS } from '../../../nodes/rollout-options.ts'
-
-export const RUN_DEFAULTS = { commandTimeout: '1h', nodeTimeout: '30m', settleTime: '90s', reboots: false } as const
-
-export const ASK_TIMEOUT = '1m'
 
 /** The options of `kobe node rollout` that `kobe node maintain` refuses, each with the reason. */
 export const REFUSED_OPTIONS: Readonly<Record<string, string>> = {

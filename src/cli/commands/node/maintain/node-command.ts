@@ -11,6 +11,7 @@ import { type CommandValues, valuesProblem, variablesOf, withValues } from '../.
 import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import { shownPath } from '../../../../net/shown-path.ts'
+import type { Call, Captured } from '../../../../runs/caller.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { canFindProgram } from '../../../processes/find-program.ts'
 import { ignoringGone, trackProcessTree } from '../../../processes/process-tree.ts'
@@ -20,18 +21,10 @@ import type { CommandCluster } from './command-cluster.ts'
 import type { LineReader } from './line-feed.ts'
 import { type OutputPipe, openOutputPipe } from './output-pipe.ts'
 
-interface NodeCommand {
-  readonly command: readonly string[]
-  /** The node's values for placeholders such as `{node}`. Undefined for a command that is about the whole cluster. */
-  readonly values: CommandValues | undefined
-  readonly cluster: CommandCluster
-  readonly timeoutMs: number
-  /** The signal that kills the command when it is aborted. */
-  readonly signal: AbortSignal
-  /** Stores the outcome. It is called before the rest of the output is printed, and must not reject. */
-  readonly storeOutcome?: (outcome: CommandOutcome) => Promise<void>
-}
+type NodeCommand = Call & { readonly cluster: CommandCluster }
 
+/** How many characters of a command's stdout are captured. */
+const MAX_STDOUT_LENGTH = 1 << 20
 const POLL_MS = 100
 /** The most time that one poll counts against the command's timeout. While this process is suspended, a command that prints has to wait for it. */
 const MAX_POLL_MS = 2_000
@@ -69,17 +62,25 @@ function printer({ output, format, quiet }: CommandContext, node: string, stream
   }
 }
 
-/** Returns a reader that keeps the beginning of the last line that is not empty. */
-export function lastLineReader(): LineReader & { readonly line: string } {
-  let last = ''
-  return {
-    get line() {
-      return last
-    },
-    lines(lines) {
-      last = truncate(lines.findLast((line) => line.trim() !== '')?.trim() ?? last)
-    },
+/** Runs a command without showing its output. Of the last line of stderr, only the beginning is kept. */
+export async function captureCommand(
+  context: CommandContext,
+  task: NodeCommand,
+  mergesStreams = false,
+): Promise<Captured> {
+  const stdout: string[] = []
+  let [line, length] = ['', 0]
+  const keepAll = (lines: readonly string[]): void => {
+    for (const one of lines) {
+      length += one.length + 1
+      if (length <= MAX_STDOUT_LENGTH) stdout.push(one)
+    }
   }
+  const keepLast = (lines: readonly string[]): void => {
+    line = truncate(lines.findLast((one) => one.trim() !== '')?.trim() ?? line)
+  }
+  const readers = [...(mergesStreams ? [] : [{ lines: keepAll }]), { lines: keepLast }]
+  return { outcome: await runWithOutput(context, task, readers), stdout, line }
 }
 
 export async function runNodeCommand(
@@ -104,7 +105,7 @@ export async function runNodeCommand(
  * Runs a command and returns its outcome. The first of `readers` gets the lines of stdout, and the second those of
  * stderr. A single reader gets both streams, in the order written.
  */
-export async function runWithOutput(
+async function runWithOutput(
   { output, cwd }: CommandContext,
   task: NodeCommand,
   readers: readonly LineReader[],

@@ -1,13 +1,13 @@
 /** Reads the command line of `kobe node maintain` or `kobe node retire`. */
 
-import { parseDuration } from '../../../../api/duration.ts'
+import { basename } from 'node:path'
 import { DNS_LABEL } from '../../../../api/field.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { splitWords } from '../../../../base/split-words.ts'
 import type { RunCheck } from '../../../../core/maintain/checks.ts'
 import { withNames } from '../../../../core/maintain/checks.ts'
-import type { RunOptions, RunRecord } from '../../../../core/maintain/record.ts'
-import type { Resumption } from '../../../../core/maintain/resume.ts'
+import type { MaintainRequest } from '../../../../core/maintain/maintain-request.ts'
+import type { RunOptions } from '../../../../core/maintain/record.ts'
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import {
@@ -24,47 +24,30 @@ import {
 import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
 import { usageError } from '../../../user-error.ts'
 import { clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
-import { ASK_TIMEOUT, REFUSED_OPTIONS } from './maintain-options.ts'
+import { REFUSED_OPTIONS } from './maintain-options.ts'
 import { parseUntil } from './until-option.ts'
 
-export interface MaintainRequest extends Resumption {
-  readonly verb: 'maintain' | 'retire'
-  readonly mode: 'start' | 'resume' | 'abort'
-  /** True with `--scheduled`. The mode `start` then becomes `resume` if that option has left an unfinished run. */
-  readonly isScheduled: boolean
-  /** True if `--scheduled` has turned the request into a resume. Such a run may choose its nodes again. */
-  readonly isNextNight?: boolean
+export interface TypedRequest extends MaintainRequest {
   /** The options as the user gave them, from which an error builds the command line to try next. */
   readonly given: CommandInput['options']
-  readonly command: readonly string[]
+  /** When the command line was read, by this machine's clock. */
+  readonly givenAt: number
   /** The name under which the output shows the command, if Kobe built the command itself, as `kobe node drill` does. */
   readonly commandTitle?: string | undefined
   /** An additional check of the plan, which throws to refuse the run. */
   readonly requireRunnable?: (plan: RolloutPlan) => void
-  /** The `--only-if` command, split into words. Like the main command, it is never stored in the cluster. */
-  readonly onlyIf: readonly string[] | undefined
-  /** The commands of `--healthy-if` and `--next-if`. They are never stored in the cluster. */
-  readonly checks: readonly RunCheck[]
-  /** True with `--without-checks`, which lets a resume have fewer checks than the original run. */
-  readonly dropsChecks: boolean
-  /** True with `--retry-changed`, which retries every node whose command has run. */
-  readonly retriesChanged: boolean
-  /** The words that chose the cluster, which a printed command line has to repeat. */
-  readonly clusterOptions: readonly string[]
-  readonly checksHosts: boolean
-  /** The time of `--until`, in epoch milliseconds. It applies only to this process; a later resume does not inherit it. */
-  readonly until: number | undefined
-  /** When the command line was read, by this machine's clock. */
-  readonly givenAt: number
-  readonly hasSelectors: boolean
-  readonly selection: RunRecord['selection']
   readonly reportFile: string | undefined
-  readonly isDryRun: boolean
-  readonly isConfirmed: boolean
 }
 
-/** Returns how long each call of `--only-if`, of a check, and of the check of a playbook's hosts may take. */
-export const askTimeoutMs = ({ askTimeout = ASK_TIMEOUT }: RunOptions): number => parseDuration(askTimeout) ?? 0
+/** Turns parsed options back into the words of a command line. */
+export const wordsOf = (options: readonly [string, unknown][]): string[] =>
+  options.flatMap(([name, value]) => {
+    if (typeof value === 'boolean') return value ? flagOf(name) : flagOf(name).replace('--', '--no-')
+    return [value ?? []].flat().flatMap((one) => [flagOf(name), String(one)])
+  })
+
+/** The options with which a user sets a safeguard aside or decides about a node. None of their values is secret. */
+const OVERRIDE = /^(allow|accept|discard|skip|retry|assumeDone|withoutChecks|force|maxFailed)/
 
 const SELECTORS = ['group', 'node', 'zone', 'label', 'ifCondition', 'ifAnnotation'] as const
 
@@ -74,8 +57,7 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
     const name = firstGiven(input, names)
     return name && flagOf(name)
   }
-  const isRefused = (name: string): boolean => flagOf(name) in REFUSED_OPTIONS && !(retires && name === 'discardVolume')
-  const refused = given((Object.keys(options) as OptionName[]).filter(isRefused))
+  const refused = given((Object.keys(options) as OptionName[]).filter((name) => flagOf(name) in REFUSED_OPTIONS))
   if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
   const decision = given([
     'retry',
@@ -154,7 +136,7 @@ const EXAMPLES = {
   '--next-if': './probe {node}',
 }
 
-function wordsOf(option: keyof typeof EXAMPLES, line: string): string[] {
+function commandOf(option: keyof typeof EXAMPLES, line: string): string[] {
   const words = splitWords(line)
   if (words?.[0]) return words
   throw usageError(
@@ -165,7 +147,7 @@ function wordsOf(option: keyof typeof EXAMPLES, line: string): string[] {
 
 function onlyIfOf(input: CommandInput): string[] | undefined {
   const line = stringOption(input, 'onlyIf')
-  return line === undefined || input.options.resume ? undefined : wordsOf('--only-if', line)
+  return line === undefined || input.options.resume ? undefined : commandOf('--only-if', line)
 }
 
 /** The maximum number of `--healthy-if` and `--next-if` checks in a run. A ManagedCluster has the same limit on its health checks. */
@@ -173,7 +155,7 @@ const MAX_CHECKS = 32
 
 function checksOf(input: CommandInput): RunCheck[] {
   const given = (option: keyof typeof EXAMPLES, lines: readonly string[], role: RunCheck['role']) =>
-    lines.map((line) => ({ role, command: wordsOf(option, line) }))
+    lines.map((line) => ({ role, command: commandOf(option, line) }))
   const service = given('--healthy-if', listOption(input, 'healthyIf'), 'Service')
   if (service.some(({ command }) => command.some(hasPlaceholder)))
     throw usageError(
@@ -208,7 +190,7 @@ function roomOptionsOf(input: CommandInput): Partial<RunOptions> {
   })
 }
 
-export function parseRetirement(input: CommandInput): MaintainRequest {
+export function parseRetirement(input: CommandInput): TypedRequest {
   const request = parseRequest(input, 'retire')
   const replaces = input.options.replace === true
   if (replaces) requireCommand(input, 'retire --label image=v1 --replace -- ./terminate.sh {machine}')
@@ -222,11 +204,13 @@ export function parseRetirement(input: CommandInput): MaintainRequest {
   return { ...request, options: { ...request.options, retirement: { replaces, hasCommand: input.rest.length > 0 } } }
 }
 
-export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] = 'maintain'): MaintainRequest {
+export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] = 'maintain'): TypedRequest {
   refuseStrayOptions(input, verb === 'retire')
   if (verb === 'maintain') requireCommand(input, 'maintain -- ./patch.sh {node}')
   refuseContradictions(input)
   refuseStandingDamage(input)
+  // The run reads it again by the API server's clock, but a mistake should not wait for the connection.
+  parseUntil(stringOption(input, 'until'), Date.now())
   const flag = (name: OptionName): boolean | undefined =>
     input.options[name] === undefined ? undefined : input.options[name] === true
   const { selector, groups = ['workers'], ...limits } = scopeOf(input)
@@ -237,17 +221,17 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     isScheduled: flag('scheduled') === true,
     given: input.options,
     command: input.rest,
+    program: basename(input.rest[0] ?? ''),
     onlyIf: onlyIfOf(input),
     checks: checksOf(input),
     dropsChecks: flag('withoutChecks') === true,
     checksHosts: !flag('skipHostCheck'),
-    until: parseUntil(stringOption(input, 'until'), Date.now()),
     givenAt: Date.now(),
     hasSelectors: firstGiven(input, SELECTORS) !== undefined,
     selection: omitUndefined({ selector, groups, restart }),
     reportFile: stringOption(input, 'report'),
     isDryRun: flag('dryRun') === true,
-    isConfirmed: flag('yes') === true,
+    overrideWords: wordsOf(Object.entries(input.options).filter(([name]) => OVERRIDE.test(name))),
     retry: listOption(input, 'retry'),
     retriesChanged: flag('retryChanged') === true,
     clusterOptions: clusterOptionsOf(input),

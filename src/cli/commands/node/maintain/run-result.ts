@@ -1,41 +1,22 @@
-/** Prints the summary at the end of `kobe node maintain` or `kobe node retire`. */
+/** Prints the summary at the end of `kobe node maintain` or `kobe node retire`, and that of an abort. */
 
+import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import { mayStillRun } from '../../../../core/maintain/command-stage.ts'
-import type { NodeChanges } from '../../../../core/maintain/node-changes.ts'
+import { describeDeletable } from '../../../../core/maintain/retirement-checks.ts'
 import { titled } from '../../../../core/nodes/availability/records/interruptions.ts'
 import { namesOfOngoingGaps } from '../../../../core/nodes/gaps/report-gaps.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
-import type { SkippedNode } from '../../../../runs/choose-nodes.ts'
-import type { UnreleasedNode } from '../../../../runs/node-marks.ts'
+import type { Abort } from '../../../../runs/abort.ts'
+import { type CordonedNode, clusterWords } from '../../../../runs/cordoned-nodes.ts'
+import type { Ending, RunResult } from '../../../../runs/ending.ts'
 import type { FailedReceiver } from '../../../../runs/run-notifier.ts'
 import { printResult } from '../../../terminal/live/watch-operation.ts'
 import { SYSTEM_COLUMNS, systemRow } from '../report/run-report.ts'
-import type { Run } from './follow-run.ts'
-import { describeDeletable } from './retirement.ts'
-import type { CordonedNode } from './session.ts'
-import { describeCordoned, isText, printCordoned, printExcluded } from './session.ts'
-
-export interface RunResult extends NodeChanges {
-  /** The emptied nodes that the user may now delete. Set only for `kobe node retire`. */
-  readonly deletable?: readonly string[]
-  readonly done: readonly string[]
-  /** The nodes of `done` that got another command or other arguments than the last resume had. */
-  readonly doneWithOtherCommand?: readonly string[]
-  readonly notDone: readonly string[]
-  readonly suspects: readonly string[]
-  readonly skipped: readonly SkippedNode[]
-  /** The nodes that the run has gone on without, by `--skip` or `--max-failed`. */
-  readonly setAside: readonly SkippedNode[]
-  readonly cordoned: readonly CordonedNode[]
-  /** The nodes from which Kobe could not remove the run's annotations and taints, because the cluster refused the write. */
-  readonly unreleased: readonly UnreleasedNode[]
-  readonly resumable: boolean
-  /** The receivers of `--notify` that have missed an event. */
-  readonly undelivered?: readonly FailedReceiver[]
-}
+import { viewOfRun } from './show-progress.ts'
+import { isText, type Terminal } from './terminal.ts'
 
 function describeOtherCommand({ doneWithOtherCommand: nodes = [], resumable }: RunResult): string[] {
   const how = resumable ? 'resume with --retry NODE' : 'start a new run that names them with --node'
@@ -65,11 +46,19 @@ export function describeCounts(result: RunResult): string {
   return `${sentences.join('. ')}.`
 }
 
-export function printRunResult(run: Run, result: RunResult, ended: OperationView | undefined): void {
-  const { context } = run
-  const { output, format } = context
-  if (format === 'json') output.event({ event: 'result', ...result })
-  if (!isText(context)) return
+type Run = Terminal & Ending
+
+export function printRunResult(run: Run, undelivered: readonly FailedReceiver[]): void {
+  const { context, result } = run
+  if (result && context.format === 'json')
+    context.output.event({ event: 'result', ...result, ...(undelivered.length > 0 && { undelivered }) })
+  if (result && isText(context)) printSummary(run, result)
+}
+
+function printSummary(run: Run, result: RunResult): void {
+  const { context, operation } = run
+  const { output } = context
+  const ended = run.hasEnded && operation ? viewOfRun(operation, run.record, run.cluster) : undefined
   // If stdout is closed, the summary goes to stderr. That happens with `kobe ... | tee`, because Ctrl-C also ends `tee`.
   if (context.isStdoutClosed?.()) {
     output.note([ended?.result?.headline ?? [], describeCounts(result), result.cordoned.map(describeCordoned)].flat())
@@ -78,9 +67,9 @@ export function printRunResult(run: Run, result: RunResult, ended: OperationView
   printSystems(context, result)
   output.line()
   // A drill is judged by its requests, so what the restarts were judged by would mislead.
-  printResult(context, ended, { showsBasis: run.store.record.options.drill === undefined })
+  printResult(context, ended, { showsBasis: run.record.options.drill === undefined })
   // The workloads that are still down are printed here if the operation was cut short, because it then has no result that would name them.
-  const down = ended === undefined ? namesOfOngoingGaps(run.runner.operation?.status?.gaps) : []
+  const down = ended === undefined ? namesOfOngoingGaps(operation?.status?.gaps) : []
   if (down.length > 0) output.say('', `Down: ${named(down)}.`, 'busy')
   output.say('', describeCounts(result))
   printStillCordoned(run, result, ended)
@@ -90,15 +79,12 @@ export function printRunResult(run: Run, result: RunResult, ended: OperationView
 }
 
 function printRetired(run: Run, result: RunResult, ended: OperationView | undefined): void {
-  const {
-    context: { output },
-    store,
-  } = run
+  const { output } = run.context
   const { deletable, joined, done, resumable } = result
   if (deletable === undefined || done.length === 0) return
   if (ended?.phase === 'Succeeded' && !resumable)
-    for (const line of describeDeletable({ deletable, joined }, store.record.options)) output.say('', line)
-  else if (done.some((node) => run.runner.hasNode(node)))
+    for (const line of describeDeletable({ deletable, joined }, run.record.options)) output.say('', line)
+  else if (run.remaining.length > 0)
     output.say('', 'The nodes that are done stay cordoned. Delete none before the run has succeeded.')
 }
 
@@ -107,9 +93,9 @@ function printRetired(run: Run, result: RunResult, ended: OperationView | undefi
  * has ended, the reason is left out because the error that follows gives it.
  */
 function printStillCordoned(run: Run, result: RunResult, ended: OperationView | undefined): void {
-  const { context, store } = run
+  const { context } = run
   const [{ node = '' } = {}, another] = result.cordoned
-  const command = store.record.commands.get(node)
+  const command = run.record.commands.get(node)
   const isInError =
     !another && ended?.phase === 'Failed' && ended.nodes.find(({ step }) => step === 'Failed')?.name === node
   if (isInError && command !== undefined && !mayStillRun(command)) {
@@ -144,3 +130,59 @@ function printSystems({ output, format }: Run['context'], { systems }: RunResult
 
 const MAX_USUAL_NAMES = 3
 const MAX_NAMES = 20
+
+const describeCordoned = ({ node, why }: CordonedNode): string => `${node} stays cordoned: ${why}`
+
+function printCordoned(session: Terminal, cordoned: readonly CordonedNode[]): void {
+  for (const one of cordoned) session.context.output.say('', describeCordoned(one))
+  printExcluded(session, cordoned)
+}
+
+function printExcluded({ context: { output }, request }: Terminal, cordoned: readonly CordonedNode[]): void {
+  const names = cordoned.flatMap(({ node, isExcluded }) => (isExcluded ? node : []))
+  if (names.length === 0) return
+  const subject = names.length === 1 ? `${names[0]} also stays` : `${someOf(names)} also stay`
+  output.say('', `${subject} out of the load balancers. If you uncordon a node by hand, remove its label too:`)
+  output.line(`  kubectl label node ${names.join(' ')} \\`)
+  output.line(`    ${Label.excludeFromLoadBalancers}-${clusterWords(request)}`)
+}
+
+function adviceFor({ request }: Terminal, { cordoned, suspects: all }: Abort): string[] {
+  const { suspects = [], others = [] } = Object.groupBy(
+    cordoned.map(({ node }) => node),
+    (name) => (all.includes(name) ? 'suspects' : 'others'),
+  )
+  const next = request.verb === 'maintain' ? ', or until a new run has repaired it. That run takes it first' : ''
+  return [
+    others.length > 0 &&
+      `Check ${named(others)}, and then run \`kubectl uncordon NODE${clusterWords(request)}\` for each. An autoscaler may now remove them.`,
+    ...suspects.map((name) => `${name} stays suspect until you uncordon it${next}.`),
+  ].filter((line) => line !== false)
+}
+
+function describeAbort({ request }: Terminal, { hasRun, leftovers: { givenBack } }: Abort): string[] {
+  const tense = request.isDryRun ? 'would be' : 'are'
+  const lines = [
+    hasRun ? `The run's marks, taints and records ${tense} removed.` : [],
+    givenBack?.length
+      ? `These nodes ${tense} given back: ${givenBack.join(', ')}. Pods that have moved stay where they are.`
+      : [],
+  ].flat()
+  if (lines.length > 0) return lines
+  if (givenBack === undefined) return ['There is no unfinished run.']
+  const retired = request.hasSelectors
+    ? 'No retired node matches the selector.'
+    : 'To give back retired nodes, add a selector.'
+  return [`There is no unfinished run. ${retired}`]
+}
+
+export async function printAbort(terminal: Terminal, abort: Abort): Promise<void> {
+  const { context, server } = terminal.cluster
+  const { output } = terminal.context
+  const { aborted, cordoned, leftovers } = abort
+  await output.result({ context, server, aborted, cordoned, ...leftovers }, () => {
+    for (const line of describeAbort(terminal, abort)) output.line(line)
+    printCordoned(terminal, cordoned)
+    for (const line of adviceFor(terminal, abort)) output.line(line)
+  })
+}

@@ -1,19 +1,20 @@
 /** Prints the plan of a run, and builds the confirmation question that follows it. */
 
+import type { ManagedCluster } from '../../../../api/v1alpha1/managed-cluster.ts'
 import { plural } from '../../../../base/plural.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
+import { plannedNodes } from '../../../../core/maintain/next-night.ts'
 import { isSetAside, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
 import type { PlannedMove, RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
 import { rolloutPlanView } from '../../../../http/clusters/rollout-plan-view.ts'
-import { type Choice, plannedNodes } from '../../../../runs/choose-nodes.ts'
-import type { OperationRunner } from '../../../../runs/operation-runner.ts'
+import type { Choice } from '../../../../runs/choose-nodes.ts'
 import { LABEL_WIDTH, printPlan } from '../../../nodes/plan-table.ts'
-import type { CommandSession } from './command-cluster.ts'
-import { isText, type Session } from './session.ts'
+import { isText, type Terminal } from './terminal.ts'
 
-export function warnWithoutPlaceholder({ context, request: { verb, command, onlyIf = [] } }: Session): void {
+export function warnWithoutPlaceholder({ context, request: { verb, command, onlyIf = [] } }: Terminal): void {
   if (verb === 'retire' && command.some((word) => word.includes('{machine}'))) return
   for (const [what, words] of Object.entries({ 'the command': command, '--only-if': onlyIf }))
     if (words.length > 0 && !words.some(hasPlaceholder))
@@ -22,7 +23,7 @@ export function warnWithoutPlaceholder({ context, request: { verb, command, only
       )
 }
 
-function printSkipped(context: Session['context'], skipped: Choice['skipped']): void {
+function printSkipped(context: Terminal['context'], skipped: Choice['skipped']): void {
   if (!isText(context) || skipped.length === 0) return
   context.output.section(
     ['SKIPPED BY --only-if', 'ITS LAST LINE ON STDERR'],
@@ -32,15 +33,15 @@ function printSkipped(context: Session['context'], skipped: Choice['skipped']): 
 }
 
 export async function showPlan(
-  { context, request, cluster, commandCluster }: CommandSession,
-  runner: OperationRunner,
+  { context, request, cluster, commandCluster }: Terminal,
   { plan, skipped }: Choice,
   record: RunRecord,
+  managed: ManagedCluster,
 ): Promise<void> {
   const { output, format } = context
   const { otherContext: caller } = commandCluster
   const where = { cluster: cluster.context, server: cluster.server, ...(caller && { caller }) }
-  const view = { ...rolloutPlanView(plan, runner.cluster), ...where, skipped }
+  const view = { ...rolloutPlanView(plan, managed), ...where, skipped }
   printSkipped(context, skipped)
   const print = (subject?: Parameters<typeof printPlan>[2]): void => {
     printMoves(context, plan.moves)
@@ -52,7 +53,7 @@ export async function showPlan(
   }
   if (request.isDryRun) return await output.result(view, () => print())
   if (format === 'json') return output.event({ event: 'plan', plan: view })
-  if (plan.refused !== undefined || (request.isConfirmed && (context.quiet || format === 'yaml'))) return
+  if (plan.refused !== undefined || (request.given.yes && (context.quiet || format === 'yaml'))) return
   print([
     ['Cluster', `${cluster.context}, at ${cluster.server}`],
     ['Command', request.commandTitle ?? request.command.map(asTyped).join(' ')],
@@ -61,7 +62,7 @@ export async function showPlan(
   printUnfinished(context, plan, record)
 }
 
-function printUnfinished({ output }: Session['context'], plan: RolloutPlan, record: RunRecord): void {
+function printUnfinished({ output }: Terminal['context'], plan: RolloutPlan, record: RunRecord): void {
   for (const [name, { retry }] of unfinishedCommands(record).filter(([one]) => plannedNodes(plan).includes(one)))
     output.line(
       `${name} goes ${isSetAside(record, name) ? 'last' : 'first'}: its command ${retry ? 'runs' : 'does not run'} again.`,
@@ -70,7 +71,7 @@ function printUnfinished({ output }: Session['context'], plan: RolloutPlan, reco
 
 const MAX_MOVES = 50
 
-function printMoves({ output, format }: Session['context'], moves: RolloutPlan['moves'] = []): void {
+function printMoves({ output, format }: Terminal['context'], moves: RolloutPlan['moves'] = []): void {
   const shown = format === 'wide' ? moves : moves.slice(0, MAX_MOVES)
   const placeOf = ({ to, unplaced, needRoom = 0 }: PlannedMove): string =>
     [
@@ -93,10 +94,15 @@ function printMoves({ output, format }: Session['context'], moves: RolloutPlan['
  * Returns the confirmation question. With `-o json` no readable plan is printed above it, so the question then names
  * the cluster and the command.
  */
-export function questionOf({ context, request, cluster }: Session, { totalNodes }: RolloutPlan): string {
+export function questionOf({ context, request, cluster }: Terminal, { totalNodes }: RolloutPlan): string {
   const isAlone = context.format === 'json'
   const nodes = `${plural(totalNodes, 'node')}${isAlone ? ` of ${cluster.context}` : ''}`
   const drain = request.verb === 'retire' ? `Empty ${nodes} for good` : `Drain ${nodes}`
   const command = isAlone ? `\`${request.command.map(asTyped).join(' ')}\`` : 'the command'
   return request.command.length === 0 ? `${drain}?` : `${drain}, and run ${command} for each?`
 }
+
+export const questionOfAbort = ({ cluster }: Terminal, givenBack: readonly string[]): string =>
+  givenBack.length === 0
+    ? `Give up the run in ${cluster.context}, and forget which nodes are done?`
+    : `Give up the retirement in ${cluster.context}, and return ${named(givenBack)} to service?`

@@ -4,8 +4,9 @@
  */
 
 import { DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
+import { ASK_TIMEOUT, RUN_DEFAULTS } from '../../../../core/maintain/run-defaults.ts'
 import type { OptionDefinition } from '../../../define-command.ts'
-import { ASK_TIMEOUT, MAINTAIN_OPTIONS, RUN_DEFAULTS } from '../maintain/maintain-options.ts'
+import { MAINTAIN_OPTIONS } from '../maintain/maintain-options.ts'
 
 const ONLY_FOR_MAINTAIN: ReadonlySet<string> = new Set([
   ...['--reboots', '--no-reboots', '--settle-time', '--settle-every-node', '--no-settle-every-node'],

@@ -5,6 +5,7 @@ import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { describeOutcome } from '../../../../core/maintain/command-stage.ts'
 import { describeFreeze, freezesToLift, type RunRequest, withFreeze } from '../../../../core/maintain/requests.ts'
+import { RUN_DEFAULTS } from '../../../../core/maintain/run-defaults.ts'
 import {
   commandsLeftRunning,
   lifeOf,
@@ -13,14 +14,13 @@ import {
   workerOf,
 } from '../../../../core/maintain/run-life.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
+import { askUser, GRANT_RIGHTS } from '../../../../runs/require-rights.ts'
 import { observePresence, type Presence, updateLease } from '../../../../runs/run-lock.ts'
 import { readRun } from '../../../../runs/run-store.ts'
 import { type CommandContext, type CommandInput, durationOption, stringOption } from '../../../define-command.ts'
-import { askUser, clusterError, connectUserCluster, type UserCluster } from '../../../host/user-cluster.ts'
+import { clusterError, connectUserCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { EXIT, UserError } from '../../../user-error.ts'
 import { clusterChoice, clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
-import { RUN_DEFAULTS } from '../maintain/maintain-options.ts'
-import { GRANT_RIGHTS } from '../maintain/require-rights.ts'
 
 export async function inCluster(
   context: CommandContext,

@@ -1,21 +1,20 @@
 /** Judges the nodes that a run goes on without: which of them the user has accepted, and which a `--skip` would get past. */
 
-import type { Node } from '../../../../api/builtin/node.ts'
-import { byCause } from '../../../../api/causes.ts'
-import { hasReadyCondition, isControlNode } from '../../../../api/node-facts.ts'
-import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
-import { plural } from '../../../../base/plural.ts'
-import { someOf } from '../../../../base/some-of.ts'
-import type { OperationView } from '../../../../client/follow-operation.ts'
-import { nodeSaysDoNotDisrupt } from '../../../../core/drain/do-not-disrupt.ts'
-import { failedTurns } from '../../../../core/maintain/failures.ts'
-import { nodesByName, nodesDownAgain } from '../../../../core/maintain/node-changes.ts'
-import { isSkipped } from '../../../../core/maintain/record.ts'
-import { RUNS_KOBE } from '../../../../core/maintain/targets.ts'
-import type { StoredRun } from '../../../../runs/run-store.ts'
-import { EXIT, UserError, usageError } from '../../../user-error.ts'
-import type { Run } from './follow-run.ts'
-import { isText, type Session } from './session.ts'
+import type { Node } from '../api/builtin/node.ts'
+import { byCause } from '../api/causes.ts'
+import { hasReadyCondition, isControlNode } from '../api/node-facts.ts'
+import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
+import { plural } from '../base/plural.ts'
+import { someOf } from '../base/some-of.ts'
+import { nodeSaysDoNotDisrupt } from '../core/drain/do-not-disrupt.ts'
+import { failedTurns } from '../core/maintain/failures.ts'
+import { invalid, RunError } from '../core/maintain/maintain-request.ts'
+import { nodesByName, nodesDownAgain } from '../core/maintain/node-changes.ts'
+import { isSkipped } from '../core/maintain/record.ts'
+import { RUNS_KOBE } from '../core/maintain/targets.ts'
+import type { Ended, Run } from './follow-run.ts'
+import type { StoredRun } from './run-store.ts'
+import type { Session } from './session.ts'
 
 const MAX_NAMED = 20
 
@@ -24,7 +23,7 @@ const MAX_NAMED = 20
  * was meant. A schedule only warns of an unknown name, so that it goes on once somebody has deleted that Node.
  */
 export function requireWorkersToSkip(
-  { request, context }: Session,
+  { request, caller }: Session,
   stored: StoredRun | undefined,
   nodes: readonly Node[],
 ): void {
@@ -32,10 +31,10 @@ export function requireWorkersToSkip(
   for (const name of request.options.skip ?? []) {
     const node = byName.get(name)
     if (node !== undefined && isControlNode(node))
-      throw usageError(`--skip takes only workers, and ${name} is a control node`, 'choose the others with --node')
+      throw invalid(`--skip takes only workers, and ${name} is a control node`, 'choose the others with --node')
     if (node !== undefined || stored?.record?.nodes?.includes(name)) continue
-    if (!request.isScheduled) throw usageError(`--skip ${name} names no node of this cluster`, 'correct the name')
-    context.output.note(`kobe: warning: --skip ${name} names no node of this cluster`)
+    if (!request.isScheduled) throw invalid(`--skip ${name} names no node of this cluster`, 'correct the name')
+    caller.say('Warning', `warning: --skip ${name} names no node of this cluster`)
   }
 }
 
@@ -50,10 +49,10 @@ interface LeftOutNode {
  * node each time, so its own node is only named.
  */
 export function leftOutError(
-  { context, request }: Session,
+  { caller, request }: Session,
   leftOut: readonly LeftOutNode[],
   nodes: readonly Node[],
-): UserError | undefined {
+): RunError | undefined {
   const byName = nodesByName(nodes)
   const open = leftOut.filter(
     ({ name, reason }) =>
@@ -63,15 +62,18 @@ export function leftOutError(
   const names = open.map(({ name }) => name)
   if (names.length === 0) return undefined
   if (request.isScheduled && open.every(({ message }) => message === RUNS_KOBE)) {
-    if (isText(context)) context.output.line(`Only ${someOf(names)} is left, because Kobe is running on it.`)
+    caller.say('Info', `Only ${someOf(names)} is left, because Kobe is running on it.`)
     return undefined
   }
-  return new UserError(`${plural(names.length, 'node was', 'nodes were')} left out: ${someOf(names, MAX_NAMED)}`, {
-    why: byCause(open.slice(0, MAX_NAMED)).join('; '),
-    fix: 'remove the cause, and start a new run that names them with --node',
-    code: 'UnfinishedRun',
-    exitCode: EXIT.operationFailed,
-  })
+  return new RunError(
+    'Failed',
+    `${plural(names.length, 'node was', 'nodes were')} left out: ${someOf(names, MAX_NAMED)}`,
+    {
+      why: byCause(open.slice(0, MAX_NAMED)).join('; '),
+      fix: 'remove the cause, and start a new run that names them with --node',
+      isUnfinished: true,
+    },
+  )
 }
 
 /** The failures that one node causes. After any other, such as failing pods or a failing check, the next node would fail too. */
@@ -91,7 +93,7 @@ const OF_ONE_NODE: ReadonlySet<string | undefined> = new Set([
 /** Returns the workers that have failed, are down or were refused their turn, if a run without them would get further. */
 export function nodesInTheWay(
   { store: { record }, blocked }: Run,
-  ended: OperationView | undefined,
+  ended: Ended | undefined,
   nodes: readonly Node[],
 ): string[] {
   if (ended?.phase !== 'Failed' || !OF_ONE_NODE.has(ended.reason)) return []

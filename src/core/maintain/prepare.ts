@@ -1,14 +1,16 @@
 /** Builds the record of a new or resumed run, and refuses the run, before any node is changed, if it conflicts with the stored record. */
 
-import { scryptSync } from 'node:crypto'
-import { basename } from 'node:path'
-import type { Node } from '../../../../api/builtin/node.ts'
-import { formatTimestamp } from '../../../../api/timestamp.ts'
-import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { plural } from '../../../../base/plural.ts'
-import { nodesWithOtherCommand, withChangedCommand } from '../../../../core/maintain/changed-command.ts'
-import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
-import { doubtedNodes, isSubjectOf, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { plural } from '../../base/plural.ts'
+import { named } from '../nodes/state/problem.ts'
+import { sameStatus } from '../status-equality.ts'
+import { nodesWithOtherCommand, withChangedCommand } from './changed-command.ts'
+import { describeOutcome, mayStillRun, withFinishedNodes } from './command-stage.ts'
+import { acceptedSuspects } from './earlier-suspects.ts'
+import { invalid, type MaintainRequest, RunError, refusal } from './maintain-request.ts'
+import { doubtedNodes, isSubjectOf, isSuspectOfRun } from './node-changes.ts'
 import {
   type CommandRecord,
   finishedCount,
@@ -19,30 +21,39 @@ import {
   type RunRecord,
   unfinishedCommands,
   verbOf,
-} from '../../../../core/maintain/record.ts'
-import { interruptedTest, resumedRecord } from '../../../../core/maintain/resume.ts'
-import { unreachableChosenNodes } from '../../../../core/maintain/retirement-stage.ts'
-import { withoutTimesAhead } from '../../../../core/maintain/stored-times.ts'
-import { named } from '../../../../core/nodes/state/problem.ts'
-import { sameStatus } from '../../../../core/status-equality.ts'
-import { randomHex } from '../../../../operator/random-hex.ts'
-import type { StoredRun } from '../../../../runs/run-store.ts'
-import { EXIT, UserError, usageError } from '../../../user-error.ts'
-import { acceptedSuspects } from './earlier-suspects.ts'
-import { RUN_DEFAULTS } from './maintain-options.ts'
-import type { MaintainRequest } from './request.ts'
-import { chooseNodes, refuseGrownPool, refuseSuspects, withStoredRetirement } from './retirement.ts'
-import { refusal } from './session.ts'
-import { OR_SKIP, skipLine, wayOut } from './way-out.ts'
+} from './record.ts'
+import { repairOfNodes } from './repair.ts'
+import { interruptedTest, resumedRecord } from './resume.ts'
+import { chooseNodes, refuseGrownPool, refuseSuspects, withStoredRetirement } from './retirement-checks.ts'
+import { unreachableChosenNodes } from './retirement-stage.ts'
+import { RUN_DEFAULTS } from './run-defaults.ts'
+import { withoutTimesAhead } from './stored-times.ts'
 
-const unfinishedRun = (message: string, why: string, fix: string): UserError =>
-  new UserError(message, { why, fix, code: 'UnfinishedRun', exitCode: EXIT.refused })
+/** The run that a cluster has. */
+export interface FoundRun {
+  /** The parsed record, or undefined if the ConfigMap was edited by hand or has an unknown format. */
+  readonly record: RunRecord | undefined
+  /** The identity of the process that last wrote the record. */
+  readonly writer: string
+}
+
+export interface Circumstances {
+  readonly nodes: readonly Node[]
+  readonly now: number
+  /** The ID that a new run gets. */
+  readonly id: string
+  /** Returns the digest of the request's command, salted with the ID of a run. */
+  readonly digestFor: (id: string) => string
+}
+
+const unfinishedRun = (message: string, why: string, fix: string): RunError =>
+  new RunError('Refused', message, { why, fix, isUnfinished: true })
 
 /**
  * Throws if `kobe node maintain` finds an unfinished run of `kobe node retire`, or the reverse. Both commands use the
  * same record in the cluster, but neither can finish the other's run.
  */
-export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun | undefined): void {
+export function refuseOtherCommand({ verb }: MaintainRequest, stored: FoundRun | undefined): void {
   if (stored?.record === undefined || verbOf(stored.record) === verb) return
   const other = `kobe node ${verbOf(stored.record)}`
   throw unfinishedRun(
@@ -52,52 +63,46 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun 
   )
 }
 
-const programOf = ({ command }: MaintainRequest): string => basename(command[0] ?? '')
-
-/**
- * Returns a digest by which a resume notices that its arguments have changed. They may contain a secret, so the digest
- * is salted with the run's ID, slow to compute, and too short to identify a long secret.
- */
-const digestOf = ({ command }: MaintainRequest, id: string): string =>
-  scryptSync(JSON.stringify(command), id, 4, { N: 2 ** 16, maxmem: 2 ** 27 }).toString('hex')
-
 const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options']> => ({
   scheduled: true,
-  program: programOf(request),
+  program: request.program,
 })
 
 /**
  * Returns the record with the digest of the request's command, unless it is a retirement. With `--scheduled`, nodes that
  * got other arguments are then due again. Another program gets here only if the user has accepted it with `--resume`.
  */
-function withCommandOf(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): RunRecord {
+function withCommandOf(request: MaintainRequest, record: RunRecord, { nodes, digestFor }: Circumstances): RunRecord {
   if (record.options.retirement || record.options.drill || request.command.length === 0) return record
-  const next = { ...record, options: { ...record.options, commandDigest: digestOf(request, record.id) } }
-  return request.isScheduled && record.options.program === programOf(request) ? withChangedCommand(next, nodes) : next
+  const next = { ...record, options: { ...record.options, commandDigest: digestFor(record.id) } }
+  return request.isScheduled && record.options.program === request.program ? withChangedCommand(next, nodes) : next
 }
 
 /** Returns the program with which `--scheduled` began the run, if the request has a different one, as another schedule would. */
-const otherProgram = (request: MaintainRequest, { record }: StoredRun): string | undefined =>
-  record?.options.program === programOf(request) ? undefined : record?.options.program
+const otherProgram = (request: MaintainRequest, { record }: FoundRun): string | undefined =>
+  record?.options.program === request.program ? undefined : record?.options.program
 
-export function otherProgramWarning(request: MaintainRequest, stored: StoredRun): string | undefined {
+export function otherProgramWarning(request: MaintainRequest, stored: FoundRun): string | undefined {
   const former = otherProgram(request, stored)
   if (former === undefined) return undefined
-  return `this run began with ${former}, and continues with ${programOf(request)}, so the nodes that are left do not get ${former}; give each schedule selectors of its own`
+  return `this run began with ${former}, and continues with ${request.program}, so the nodes that are left do not get ${former}; give each schedule selectors of its own`
 }
 
 /**
  * Returns the request and the stored run with which `--scheduled` continues. Its command line is complete, so an option
  * that has been removed from it no longer applies. The number of checks is kept, so that a missing one is refused.
  */
-export function asScheduledResume(request: MaintainRequest, stored: StoredRun): [MaintainRequest, StoredRun] {
+export function asScheduledResume<Found extends FoundRun>(
+  request: MaintainRequest,
+  stored: Found,
+): [MaintainRequest, Found] {
   const record = readable(stored)
   if (!record.options.scheduled) refuseUnfinished(stored, 'that --scheduled did not begin')
   if (!sameStatus(request.selection, record.selection)) refuseUnfinished(stored, 'with other selectors')
   const former = otherProgram(request, stored)
   // The finished nodes would never get this program, and yet the run would succeed.
   if (former !== undefined && finishedCount(record) > 0)
-    refuseUnfinished(stored, `whose finished nodes got ${former} and not ${programOf(request)}`)
+    refuseUnfinished(stored, `whose finished nodes got ${former} and not ${request.program}`)
   const options = omitUndefined<RunRecord['options']>({
     ...RUN_DEFAULTS,
     checks: record.options.checks,
@@ -109,7 +114,7 @@ export function asScheduledResume(request: MaintainRequest, stored: StoredRun): 
   ]
 }
 
-export function refuseUnfinished(stored: StoredRun | undefined, which?: string): void {
+export function refuseUnfinished(stored: FoundRun | undefined, which?: string): void {
   if (stored === undefined) return
   const record = readable(stored)
   throw unfinishedRun(
@@ -119,7 +124,7 @@ export function refuseUnfinished(stored: StoredRun | undefined, which?: string):
   )
 }
 
-function readable({ record }: StoredRun): RunRecord {
+function readable({ record }: FoundRun): RunRecord {
   if (record !== undefined) return record
   const why = `the ConfigMap ${RUN_OBJECT.namespace}/${RUN_OBJECT.name} was edited, or is from another version of Kobe`
   throw unfinishedRun('the record of the unfinished run cannot be read', why, 'give the run up with --abort')
@@ -127,34 +132,31 @@ function readable({ record }: StoredRun): RunRecord {
 
 /** Returns what a run gets when it starts. The digest of its command is taken with the new ID as the salt. */
 export function newIdentity(
-  request: MaintainRequest,
   options: RunRecord['options'],
-  now: number,
+  { id, now, digestFor }: Circumstances,
 ): Pick<RunRecord, 'id' | 'startedAt' | 'options'> {
-  const id = `${request.verb}-${randomHex(4)}`
-  const digest = options.commandDigest !== undefined && { commandDigest: digestOf(request, id) }
+  const digest = options.commandDigest !== undefined && { commandDigest: digestFor(id) }
   return { id, startedAt: formatTimestamp(now), options: { ...options, ...digest } }
 }
 
 export function newRecord(
   request: MaintainRequest,
-  stored: StoredRun | undefined,
-  nodes: readonly Node[],
-  now: number,
+  stored: FoundRun | undefined,
+  circumstances: Circumstances,
 ): RunRecord {
+  const { nodes, now } = circumstances
   const { verb, options, selection } = request
   refuseUnfinished(stored)
   const record = omitUndefined<RunRecord>({
     ...newIdentity(
-      request,
       { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) },
-      now,
+      circumstances,
     ),
     selection,
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
     commands: acceptedSuspects(request, nodes, now),
   })
-  return withCommandOf(request, record, nodes)
+  return withCommandOf(request, record, circumstances)
 }
 
 /**
@@ -173,7 +175,7 @@ function requireChecksAgain({ options, dropsChecks }: MaintainRequest, record: R
   )
 }
 
-function refuseDeleted(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
+function refuseDeleted(record: RunRecord, nodes: readonly Node[]): void {
   const exists = (name: string, command: CommandRecord): boolean =>
     nodes.some((node) => node.metadata.name === name && isSubjectOf(command, node))
   const [name, command] = unfinishedCommands(record).find((entry) => !exists(...entry)) ?? []
@@ -184,19 +186,19 @@ function refuseDeleted(request: MaintainRequest, record: RunRecord, nodes: reado
         'the command may be removing nodes, which is the job of `kobe node retire`',
         `wait until it has registered again, or go on without it with --assume-done ${name}`,
       ]
-  throw refusal(`the Node ${name} was deleted during its turn`, why, fix + OR_SKIP, skipLine(request, [name], true))
+  throw refusal(`the Node ${name} was deleted during its turn`, why, fix, { nodes: [name], resumes: true })
 }
 
 export function recordToResume(
   request: MaintainRequest,
-  stored: StoredRun | undefined,
-  nodes: readonly Node[],
-  now: number,
+  stored: FoundRun | undefined,
+  circumstances: Circumstances,
 ): RunRecord {
+  const { nodes, now } = circumstances
   if (stored === undefined) throw refusal('this cluster has no unfinished run', undefined, 'start one without --resume')
   const before = withFinishedNodes(withoutTimesAhead(readable(stored), now), nodes)
   if (request.hasSelectors && !sameStatus(request.selection, before.selection))
-    throw usageError('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
+    throw invalid('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
   requireChecksAgain(request, before)
   const unfinished = [...before.commands].filter(([, command]) => !isFinished(command) && !isWrittenOff(command))
   const open = [...unfinished.map(([name]) => name), ...doubtedNodes(before, nodes)]
@@ -207,22 +209,22 @@ export function recordToResume(
     ...request.assumeDone.filter((name) => !unreachable.includes(name)),
   ].find((name) => !open.includes(name))
   if (stray !== undefined)
-    throw usageError(
+    throw invalid(
       `${stray} has no unfinished command, and is not suspect`,
       `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry takes any node of the run`,
     )
   const resumed = resumedRecord(before, nodes, withStoredRetirement(request, before), now)
-  const record = withCommandOf(request, resumed, nodes)
+  const record = withCommandOf(request, resumed, circumstances)
   // A suspect node that passes its test would count as done, although it got other arguments.
   const isOutdated = request.isScheduled && nodesWithOtherCommand(record).length > 0
-  if (isOutdated || interruptedTest(record, nodes) === undefined) refuseBrokenNodes(request, record, nodes)
+  if (isOutdated || interruptedTest(record, nodes) === undefined) refuseBrokenNodes(record, nodes)
   if (record.options.retirement) refuseGrownPool(record, nodes)
-  refuseDeleted(request, record, nodes)
+  refuseDeleted(record, nodes)
   refuseRunningCommands(request, record, stored.writer)
   return record
 }
 
-function refuseBrokenNodes(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
+function refuseBrokenNodes(record: RunRecord, nodes: readonly Node[]): void {
   if (record.options.retirement) refuseSuspects(record, nodes)
   const suspects = doubtedNodes(record, nodes).filter(
     (name) => !isSkipped(record, name) && nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
@@ -231,21 +233,17 @@ function refuseBrokenNodes(request: MaintainRequest, record: RunRecord, nodes: r
     throw refusal(
       `the command has probably broken ${named(suspects)}`,
       'the same command would probably break the next node too',
-      wayOut(request, record, suspects).advice,
+      repairOfNodes(record, suspects).advice,
     )
 }
 
-function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writer: StoredRun['writer']): void {
+function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writer: FoundRun['writer']): void {
   const unknown = unfinishedCommands(record).filter(([, command]) => mayStillRun(command))
   if (unknown.length === 0) return
   throw refusal(
     'a command of this run may still be running',
     unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
-    `check the node, and ${writer}; then add ${request.isScheduled ? '--resume with ' : ''}${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}${OR_SKIP}`,
-    skipLine(
-      request,
-      unknown.map(([name]) => name),
-      true,
-    ),
+    `check the node, and ${writer}; then add ${request.isScheduled ? '--resume with ' : ''}${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}`,
+    { nodes: unknown.map(([name]) => name), resumes: true },
   )
 }

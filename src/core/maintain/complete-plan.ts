@@ -1,34 +1,30 @@
 /** Adds the refusals and notes that apply only to `kobe node maintain` and `kobe node retire` to the planner's rollout plan. */
 
-import type { Node } from '../../../../api/builtin/node.ts'
-import { isControlNode } from '../../../../api/node-facts.ts'
-import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
-import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { elapsed } from '../../../../base/short-duration.ts'
-import { nodesLeftWithOtherCommand, outdatedNodes } from '../../../../core/maintain/changed-command.ts'
-import { usualTurn } from '../../../../core/maintain/last-turn.ts'
-import {
-  describeDownAgain,
-  hasRebootedSinceFinished,
-  isChosen,
-  nodesDownAgain,
-} from '../../../../core/maintain/node-changes.ts'
-import { MAX_NODES, type RunRecord, wayOfRun } from '../../../../core/maintain/record.ts'
-import { valuesOf, valuesProblem } from '../../../../core/maintain/targets.ts'
-import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
-import { lateRebootOf } from '../../../../core/nodes/state/command.ts'
-import { named } from '../../../../core/nodes/state/problem.ts'
-import { note } from '../../../../core/nodes/state/step.ts'
-import { plannedNodes } from '../../../../runs/choose-nodes.ts'
-import { hasTraces } from '../../../../runs/node-marks.ts'
-import type { StoredRun } from '../../../../runs/run-store.ts'
-import type { MaintainRequest } from './request.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import { isControlNode } from '../../api/node-facts.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { elapsed } from '../../base/short-duration.ts'
+import type { RolloutPlan } from '../nodes/state/cluster-insight.ts'
+import { lateRebootOf } from '../nodes/state/command.ts'
+import { named } from '../nodes/state/problem.ts'
+import { note } from '../nodes/state/step.ts'
+import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
+import { usualTurn } from './last-turn.ts'
+import type { MaintainRequest } from './maintain-request.ts'
+import { plannedNodes } from './next-night.ts'
+import { describeDownAgain, hasRebootedSinceFinished, isChosen, nodesDownAgain } from './node-changes.ts'
+import type { FoundRun } from './prepare.ts'
+import { MAX_NODES, type RunRecord, wayOfRun } from './record.ts'
+import { valuesOf, valuesProblem } from './targets.ts'
 
 interface Planned {
   readonly plan: RolloutPlan
   readonly request: MaintainRequest
   readonly record: RunRecord
   readonly nodes: readonly Node[]
+  /** The nodes that have taints or annotations of a rollout. */
+  readonly traced: readonly Node[]
 }
 
 const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
@@ -57,12 +53,12 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
     if (!nodes.every(isControlNode) || selection.groups?.includes('control')) return undefined
     return { reason: NodeReason.SelectorRefused, message: 'the cluster has only control nodes: add --group control' }
   },
-  function otherOperation({ record, nodes }) {
+  function otherOperation({ record, traced: all }) {
     // A node's taints and annotations belong to this run if the run has a command record for it. A resumed retirement
     // also owns every node that it has chosen, because it handles emptied nodes again if the resume adds a command.
     const isOwn = (name: string): boolean =>
       record.commands.has(name) || Boolean(record.options.retirement && record.lastBatch && isChosen(record, name))
-    const traced = nodes.filter((node) => hasTraces(node) && !isOwn(node.metadata.name))
+    const traced = all.filter((node) => !isOwn(node.metadata.name))
     if (traced.length === 0 || record.cluster?.operation !== undefined) return undefined
     const message = `another operation of Kobe has taints or annotations on ${named(traced.map(({ metadata }) => metadata))}: wait for it to end; if there is none, remove them with --abort`
     return { reason: NodeReason.ClusterBusy, message }
@@ -103,7 +99,7 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
  * Adds a warning to the plan about nodes that rebooted after the run had finished with them. A resume accepts such
  * reboots, so if no run was watching at the time, the user learns of them only here.
  */
-export function withLateReboots(plan: RolloutPlan, stored: StoredRun | undefined, nodes: readonly Node[]): RolloutPlan {
+export function withLateReboots(plan: RolloutPlan, stored: FoundRun | undefined, nodes: readonly Node[]): RolloutPlan {
   const rebooted = nodes.filter((node) => stored?.record && hasRebootedSinceFinished(stored.record, node))
   if (rebooted.length === 0 || stored?.record?.options.retirement) return plan
   const { reason, message } = lateRebootOf(rebooted.map(({ metadata }) => metadata.name))

@@ -1,39 +1,25 @@
 /** Implements `--abort` of `kobe node maintain` and `kobe node retire`, which gives up an unfinished run. */
 
-import { CONFIG_MAPS } from '../../../../api/builtin/core.ts'
-import type { Node } from '../../../../api/builtin/node.ts'
-import { deletePlaceholders } from '../../../../controllers/node-operation/placeholders.ts'
-import { nodesWithSameCommand } from '../../../../core/maintain/changed-command.ts'
-import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
-import {
-  describeDownAgain,
-  isSuspectOfRun,
-  nodesDownAgain,
-  suspectsOfRun,
-} from '../../../../core/maintain/node-changes.ts'
-import type { RunEnd } from '../../../../core/maintain/plan-run-end.ts'
-import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../../../../core/maintain/record.ts'
-import { withoutTimesAhead } from '../../../../core/maintain/stored-times.ts'
-import { watchedBy } from '../../../../core/maintain/unsettled-change.ts'
-import { named } from '../../../../core/nodes/state/problem.ts'
-import { sameStatus } from '../../../../core/status-equality.ts'
-import type { KubeClient } from '../../../../kube/client/client.ts'
-import { deleteExact } from '../../../../kube/delete-exact.ts'
-import { leaderClient } from '../../../../kube/election/leader-client.ts'
-import { findBrokenNodes, hasTraces, listNodes, releaseNodes, suspectNodes } from '../../../../runs/node-marks.ts'
-import type { StoredRun } from '../../../../runs/run-store.ts'
-import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
-import { nodesToGiveBack } from './retirement.ts'
-import {
-  clusterWords,
-  cordonedNodes,
-  isText,
-  printCordoned,
-  requireConsent,
-  type Session,
-  unreleasedError,
-  withRetries,
-} from './session.ts'
+import { CONFIG_MAPS } from '../api/builtin/core.ts'
+import type { Node } from '../api/builtin/node.ts'
+import { deletePlaceholders } from '../controllers/node-operation/placeholders.ts'
+import { nodesWithSameCommand } from '../core/maintain/changed-command.ts'
+import { describeOutcome, mayStillRun, withFinishedNodes } from '../core/maintain/command-stage.ts'
+import { invalid } from '../core/maintain/maintain-request.ts'
+import { describeDownAgain, nodesDownAgain, suspectsOfRun } from '../core/maintain/node-changes.ts'
+import type { RunEnd } from '../core/maintain/plan-run-end.ts'
+import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../core/maintain/record.ts'
+import { nodesToGiveBack } from '../core/maintain/retirement-checks.ts'
+import { withoutTimesAhead } from '../core/maintain/stored-times.ts'
+import { watchedBy } from '../core/maintain/unsettled-change.ts'
+import { sameStatus } from '../core/status-equality.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { deleteExact } from '../kube/delete-exact.ts'
+import { leaderClient } from '../kube/election/leader-client.ts'
+import { type CordonedNode, cordonedNodes } from './cordoned-nodes.ts'
+import { findBrokenNodes, hasTraces, listNodes, releaseNodes, suspectNodes } from './node-marks.ts'
+import type { StoredRun } from './run-store.ts'
+import { type Session, unreleasedError, withRetries } from './session.ts'
 
 /**
  * What an unfinished run leaves behind: workloads that have not recovered (`damage`), and nodes whose change was not
@@ -122,10 +108,7 @@ const unfinishedMachines = (record: RunRecord | undefined): string[] =>
  */
 function refuseOtherSelectors({ request }: Session, record: RunRecord | undefined): void {
   if (record !== undefined && request.hasSelectors && !sameStatus(request.selection, record.selection))
-    throw usageError(
-      'the unfinished run has other selectors',
-      'finish that run first, or give it up with --abort alone',
-    )
+    throw invalid('the unfinished run has other selectors', 'finish that run first, or give it up with --abort alone')
 }
 
 async function removeRun(
@@ -143,9 +126,17 @@ async function removeRun(
   if (stored !== undefined) await deleteExact(client, CONFIG_MAPS, stored.object.metadata, stored.object.metadata.uid)
 }
 
-export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<ExitCode> {
-  const { context, request, cluster, lock } = session
-  const { output } = context
+export interface Abort {
+  /** Whether anything has been removed or given back. */
+  readonly aborted: boolean
+  readonly hasRun: boolean
+  readonly cordoned: readonly CordonedNode[]
+  readonly suspects: readonly string[]
+  readonly leftovers: Leftovers
+}
+
+export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<Abort> {
+  const { caller, request, cluster, lock } = session
   const client = leaderClient(cluster.client, () => !lock.isHeld)
   const nodes = await listNodes(client)
   const now = cluster.clock.now()
@@ -155,52 +146,12 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   const givesBack = leftovers.givenBack && new Set(leftovers.givenBack)
   const hasRun = stored !== undefined || nodes.some(hasTraces)
   const aborted = (hasRun || Boolean(givesBack?.size)) && !request.isDryRun
-  if (isText(context))
-    for (const warning of [...warningsOf(leftovers), ...unfinishedMachines(record)]) output.line(warning)
+  for (const warning of [...warningsOf(leftovers), ...unfinishedMachines(record)]) caller.say('Info', warning)
   if (aborted) {
-    await requireConsent(session, questionOf(session, leftovers))
+    await caller.confirm({ givenBack: leftovers.givenBack ?? [] })
     await withRetries(session, () => removeRun(session, client, stored, { record, givesBack, ...leftovers }))
   }
   const left = leftovers.broken ? await listNodes(client) : nodes
   const cordoned = cordonedNodes(left, record, request).filter(({ node }) => !givesBack?.has(node))
-  await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned, ...leftovers }, () => {
-    for (const line of describeAbort(session, hasRun, leftovers)) output.line(line)
-    printCordoned(session, cordoned)
-    for (const line of adviceFor(session, cordoned, left)) output.line(line)
-  })
-  return EXIT.ok
-}
-
-function adviceFor({ request }: Session, cordoned: readonly { node: string }[], nodes: readonly Node[]): string[] {
-  const { suspects = [], others = [] } = Object.groupBy(
-    cordoned.map(({ node }) => node),
-    (name) => (nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)) ? 'suspects' : 'others'),
-  )
-  const next = request.verb === 'maintain' ? ', or until a new run has repaired it. That run takes it first' : ''
-  return [
-    others.length > 0 &&
-      `Check ${named(others)}, and then run \`kubectl uncordon NODE${clusterWords(request)}\` for each. An autoscaler may now remove them.`,
-    ...suspects.map((name) => `${name} stays suspect until you uncordon it${next}.`),
-  ].filter((line) => line !== false)
-}
-
-const questionOf = ({ cluster }: Session, { givenBack = [] }: Leftovers): string =>
-  givenBack.length === 0
-    ? `Give up the run in ${cluster.context}, and forget which nodes are done?`
-    : `Give up the retirement in ${cluster.context}, and return ${named(givenBack)} to service?`
-
-function describeAbort({ request }: Session, hasRun: boolean, { givenBack }: Leftovers): string[] {
-  const tense = request.isDryRun ? 'would be' : 'are'
-  const lines = [
-    hasRun ? `The run's marks, taints and records ${tense} removed.` : [],
-    givenBack?.length
-      ? `These nodes ${tense} given back: ${givenBack.join(', ')}. Pods that have moved stay where they are.`
-      : [],
-  ].flat()
-  if (lines.length > 0) return lines
-  if (givenBack === undefined) return ['There is no unfinished run.']
-  const retired = request.hasSelectors
-    ? 'No retired node matches the selector.'
-    : 'To give back retired nodes, add a selector.'
-  return [`There is no unfinished run. ${retired}`]
+  return { aborted, hasRun, cordoned, suspects: suspectsOfRun(left), leftovers }
 }

@@ -1,46 +1,37 @@
-/** Cleans up after a run of `kobe node maintain` or `retire`, reports what is left to do, and chooses the exit code. */
+/** Cleans up after a run of `kobe node maintain` or `retire`, and says what is left to do. */
 
-import type { Node } from '../../../../api/builtin/node.ts'
-import { remedyFor, withoutCodes } from '../../../../api/causes.ts'
-import { hasReadyCondition } from '../../../../api/node-facts.ts'
-import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
-import { MAX_LISTED } from '../../../../api/v1alpha1/operation-result.ts'
-import { plural } from '../../../../base/plural.ts'
-import { someOf } from '../../../../base/some-of.ts'
-import type { OperationView } from '../../../../client/follow-operation.ts'
-import { nodesLeftWithOtherCommand } from '../../../../core/maintain/changed-command.ts'
-import {
-  describeOutcome,
-  hasSucceeded,
-  mayStillRun,
-  withFinishedNodes,
-} from '../../../../core/maintain/command-stage.ts'
-import { setAsideNodes } from '../../../../core/maintain/failures.ts'
+import type { Node } from '../api/builtin/node.ts'
+import { remedyFor, withoutCodes } from '../api/causes.ts'
+import { hasReadyCondition } from '../api/node-facts.ts'
+import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
+import { MAX_LISTED } from '../api/v1alpha1/operation-result.ts'
+import { plural } from '../base/plural.ts'
+import { someOf } from '../base/some-of.ts'
+import { nodesLeftWithOtherCommand } from '../core/maintain/changed-command.ts'
+import { describeOutcome, hasSucceeded, mayStillRun, withFinishedNodes } from '../core/maintain/command-stage.ts'
+import { setAsideNodes } from '../core/maintain/failures.ts'
+import { RunError } from '../core/maintain/maintain-request.ts'
 import {
   isSuspectOfRun,
   type NodeChanges,
   nodeChanges,
   nodesDownAgain,
   suspectsOfRun,
-} from '../../../../core/maintain/node-changes.ts'
-import { withLastPart } from '../../../../core/maintain/parts.ts'
-import { staysCordoned } from '../../../../core/maintain/plan-run-end.ts'
-import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
-import { describeRequest } from '../../../../core/maintain/requests.ts'
-import { leaderClient } from '../../../../kube/election/leader-client.ts'
-import { isKubeError } from '../../../../kube/errors.ts'
-import { listNodes, releaseNodes } from '../../../../runs/node-marks.ts'
-import { interruptCode } from '../../../interrupt.ts'
-import { causeText } from '../../../terminal/live/watch-operation.ts'
-import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
-import type { Run } from './follow-run.ts'
+} from '../core/maintain/node-changes.ts'
+import { withLastPart } from '../core/maintain/parts.ts'
+import { staysCordoned } from '../core/maintain/plan-run-end.ts'
+import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../core/maintain/record.ts'
+import { type Repair, repairOfNodes } from '../core/maintain/repair.ts'
+import { describeRequest } from '../core/maintain/requests.ts'
+import { howToReplaceSuspects, type RetirementResult, retirementResult } from '../core/maintain/retirement-checks.ts'
+import { leaderClient } from '../kube/election/leader-client.ts'
+import { isKubeError } from '../kube/errors.ts'
+import { cordonedNodes } from './cordoned-nodes.ts'
+import type { Ending, RunResult } from './ending.ts'
+import type { Ended, Run } from './follow-run.ts'
 import { leftOutError, nodesInTheWay } from './left-out.ts'
-import { notifyOfEnd } from './notify.ts'
-import { writeReport } from './report-file.ts'
-import { howToReplaceSuspects, type RetirementResult, retirementResult } from './retirement.ts'
-import { printRunResult, type RunResult } from './run-result.ts'
-import { cordonedNodes, unreleasedError, withRetries } from './session.ts'
-import { OR_SKIP, skipLine, type WayOut, wayOut } from './way-out.ts'
+import { listNodes, releaseNodes } from './node-marks.ts'
+import { unreleasedError, withRetries } from './session.ts'
 
 function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, notBack }: CleanedUp): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
@@ -63,7 +54,7 @@ function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, 
  * Returns true if the run stopped at the time of `--until` and left nodes for a resume. The result lists at most
  * `MAX_LISTED` left-out nodes. If that list is full, one of the unlisted nodes is assumed to wait for a resume.
  */
-function isPostponed({ request: { until }, cluster: { clock } }: Run, ended: OperationView | undefined): boolean {
+function isPostponed({ until, cluster: { clock } }: Run, ended: Ended | undefined): boolean {
   const { leftOut = [] } = ended?.result ?? {}
   const mayHaveOne = leftOut.length === MAX_LISTED || leftOut.some(({ reason }) => reason === NodeReason.WindowClosed)
   return ended?.phase === 'Succeeded' && until !== undefined && clock.now() >= until && mayHaveOne
@@ -97,10 +88,10 @@ interface CleanedUp {
 }
 
 /** A retirement repairs no node. If it has succeeded, a suspect node is from an earlier run, and does not keep it open. */
-const isRetirementDone = ({ options }: RunRecord, ended: OperationView | undefined): boolean =>
+const isRetirementDone = ({ options }: RunRecord, ended: Ended | undefined): boolean =>
   options.retirement !== undefined && ended?.phase === 'Succeeded'
 
-async function cleanUp(run: Run, ended: OperationView | undefined): Promise<CleanedUp> {
+async function cleanUp(run: Run, ended: Ended | undefined): Promise<CleanedUp> {
   const { cluster, runner, store, lock } = run
   const client = leaderClient(cluster.client, () => !lock.isHeld)
   store.record = withFinishedNodes(store.record, await listNodes(client))
@@ -155,26 +146,23 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Clea
  * Returns the error for a run that lost its lock or the API server. It lists the outcomes of the unfinished commands,
  * because the record in the cluster may not have them.
  */
-function lostError({ lock, store }: Run, cause = lock.trouble): UserError {
+function lostError({ lock, store }: Run, cause = lock.trouble): RunError {
   const outcomes = unfinishedCommands(store.record).map(
     ([name, one]) => `${name} was left cordoned: ${describeOutcome(one)}`,
   )
-  return new UserError(
+  return new RunError(
+    'Lost',
     `the run has lost ${lock.lost === undefined ? 'the API server' : 'its lock'}, and could not clean up`,
     {
       why: [lock.lost ?? cause, ...outcomes].join('; '),
       fix: 'unless somebody else has taken over, repeat your command line with --resume, or give up with --abort',
-      code: 'UnfinishedRun',
-      exitCode: EXIT.unavailable,
+      isUnfinished: true,
     },
   )
 }
 
 /** Cleans up, and returns the result with the error that the run ends with, if any. A run that could not clean up has no result. */
-async function conclude(
-  run: Run,
-  ended: OperationView | undefined,
-): Promise<[CleanedUp | undefined, UserError | undefined]> {
+async function conclude(run: Run, ended: Ended | undefined): Promise<[CleanedUp | undefined, RunError | undefined]> {
   if (!run.lock.isHeld) return [undefined, lostError(run)]
   run.store.record = withLastPart(run.store.record, { ended: ended?.phase ?? 'Interrupted' })
   try {
@@ -186,30 +174,31 @@ async function conclude(
   }
 }
 
-export async function endRun(run: Run, ended: OperationView | undefined): Promise<ExitCode> {
+export async function endRun(run: Run, ended: Ended | undefined): Promise<Ending> {
+  const { runner, store } = run
   const [cleaned, error] = await conclude(run, ended)
-  const remedy = cleaned && ended?.phase === 'Failed' ? remedyOfRun(run, cleaned, ended) : undefined
-  await writeReport(run, cleaned?.result, remedy)
-  const undelivered = await notifyOfEnd(run, run.runner.operation, error)
-  if (cleaned) printRunResult(run, { ...cleaned.result, ...(undelivered.length > 0 && { undelivered }) }, ended)
-  if (error) throw error
-  return EXIT.ok
+  return {
+    record: store.record,
+    operation: runner.operation,
+    timeline: await runner.timeline(),
+    hasEnded: ended !== undefined,
+    result: cleaned?.result,
+    remedy: cleaned && ended?.phase === 'Failed' ? remedyOfRun(run, cleaned, ended) : undefined,
+    error,
+    remaining: cleaned?.result.done.filter((node) => runner.hasNode(node)) ?? [],
+  }
 }
 
 /** Returns how to repair the changed nodes, if some are suspect, or a service check has failed after the command has run. */
-function repairOf(
-  { request, store: { record } }: Run,
-  result: RunResult,
-  reason: string | undefined,
-): WayOut | undefined {
+function repairOf({ store: { record } }: Run, result: RunResult, reason: string | undefined): Repair | undefined {
   if (!result.resumable || record.options.retirement) return undefined
   const patched = result.suspects.filter((name) => isFinished(record.commands.get(name)) && !isSkipped(record, name))
   const isLateFailure =
     reason === NodeReason.HealthCheckFailing && result.done.length > 0 && unfinishedCommands(record).length === 0
-  return patched.length > 0 || isLateFailure ? wayOut(request, record, patched) : undefined
+  return patched.length > 0 || isLateFailure ? repairOfNodes(record, patched) : undefined
 }
 
-function remedyOfRun(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): string {
+function remedyOfRun(run: Run, cleaned: CleanedUp, ended: Ended | undefined): string {
   const { request } = run
   const { result, notBack } = cleaned
   const { reason, result: { obstacle } = {} } = ended ?? {}
@@ -225,7 +214,7 @@ function remedyOfRun(run: Run, cleaned: CleanedUp, ended: OperationView | undefi
   return [doubt, repair, next].filter(Boolean).join('; then ')
 }
 
-function undoneError(run: Run, { result, nodes }: CleanedUp, ended: OperationView): UserError | undefined {
+function undoneError(run: Run, { result, nodes }: CleanedUp, ended: Ended): RunError | undefined {
   const { record } = run.store
   const causeOf = (name: string) => ended.result?.leftOut?.find((one) => one.name === name)
   const open = result.notDone.filter((name) => record.options.retirement || !isSkipped(record, name))
@@ -236,58 +225,56 @@ function undoneError(run: Run, { result, nodes }: CleanedUp, ended: OperationVie
   )
 }
 
-function failure(run: Run, cleaned: CleanedUp, ended: OperationView, why: string | undefined): UserError {
+function failure(run: Run, cleaned: CleanedUp, ended: Ended, why: string | undefined): RunError {
   const { result, nodes } = cleaned
-  const fix = remedyOfRun(run, cleaned, ended)
-  const repair = repairOf(run, result, ended.reason)?.commandLine
-  const inTheWay = repair === undefined ? nodesInTheWay(run, ended, nodes) : []
-  const skip = skipLine(run.request, inTheWay, result.resumable)
-  return new UserError(ended.reason === NodeReason.SetAside ? 'the run has set nodes aside' : 'the run has failed', {
-    why,
-    fix: skip ? fix + OR_SKIP : fix,
-    run: repair ?? skip,
-    code: result.resumable ? 'UnfinishedRun' : undefined,
-    exitCode: EXIT.operationFailed,
-  })
+  const retries = repairOf(run, result, ended.reason)?.retries
+  return new RunError(
+    'Failed',
+    ended.reason === NodeReason.SetAside ? 'the run has set nodes aside' : 'the run has failed',
+    {
+      why,
+      fix: remedyOfRun(run, cleaned, ended),
+      retries,
+      skip: retries ? undefined : { nodes: nodesInTheWay(run, ended, nodes), resumes: result.resumable },
+      isUnfinished: result.resumable,
+    },
+  )
 }
 
-function errorOf(run: Run, cleaned: CleanedUp, ended: OperationView | undefined): UserError | undefined {
+function errorOf(run: Run, cleaned: CleanedUp, ended: Ended | undefined): RunError | undefined {
   const { resumable, unreleased, notDone } = cleaned.result
   if (ended?.phase === 'Succeeded' && unreleased.length > 0) return unreleasedError(run, unreleased)
   if (isPostponed(run, ended))
-    return new UserError(`the time of --until has passed, with ${plural(notDone.length, 'node')} to go`, {
+    return new RunError('Postponed', `the time of --until has passed, with ${plural(notDone.length, 'node')} to go`, {
       why:
         run.lock.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`).join('; ') ||
         undefined,
       fix: howToGoOn(run, cleaned),
-      code: 'UnfinishedRun',
-      exitCode: EXIT.timeout,
+      isUnfinished: true,
     })
   if (ended?.phase === 'Succeeded' && !resumable) return undoneError(run, cleaned, ended)
-  const cause = causeText(run.context, ended)
+  const cause = ended && run.caller.causeOf(ended)
   const why = cause && [cause, ...run.checks.lastLinesFor(cause)].join('. ')
   return ended && ended.phase !== 'Cancelled'
     ? failure(run, cleaned, ended, why)
     : interruption(run, cleaned, ended, why)
 }
 
-function interruption(
-  run: Run,
-  cleaned: CleanedUp,
-  ended: OperationView | undefined,
-  why: string | undefined,
-): UserError {
-  const { context, ending, lock } = run
+function interruption(run: Run, cleaned: CleanedUp, ended: Ended | undefined, why: string | undefined): RunError {
+  const { lock } = run
   const { resumable } = cleaned.result
   const { cancel } = lock.requests
   const { message, nodes = [] } = run.runner.operation?.status ?? {}
   // The operation's own message only counts the steps of the nodes in progress.
   const last = someOf(nodes.flatMap((node) => (node.message ? `${node.name}: ${node.message}` : []))) || message
   const nextNight = run.request.isScheduled ? '; the next night goes on, unless `kobe node freeze` holds it' : ''
-  return new UserError(cancel ? `the run was cancelled ${describeRequest(cancel)}` : 'the run was interrupted', {
-    why: why ?? (last && `its last state was: ${withoutCodes(last)}`),
-    fix: remedyOfRun(run, cleaned, ended) + nextNight,
-    code: resumable ? 'UnfinishedRun' : undefined,
-    exitCode: interruptCode(ending.signal.aborted ? ending.signal : context.signal),
-  })
+  return new RunError(
+    'Interrupted',
+    cancel ? `the run was cancelled ${describeRequest(cancel)}` : 'the run was interrupted',
+    {
+      why: why ?? (last && `its last state was: ${withoutCodes(last)}`),
+      fix: remedyOfRun(run, cleaned, ended) + nextNight,
+      isUnfinished: resumable,
+    },
+  )
 }

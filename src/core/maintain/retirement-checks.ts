@@ -1,25 +1,17 @@
 /** The checks and messages that only `kobe node retire` needs. The rest of that command is shared with `kobe node maintain`. */
 
-import type { Node } from '../../../../api/builtin/node.ts'
-import { remedyFor } from '../../../../api/causes.ts'
-import { zoneOf } from '../../../../api/node-facts.ts'
-import type { NodeSelector } from '../../../../api/v1alpha1/managed-cluster.ts'
-import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../../../../base/some-of.ts'
-import { isChosen, isSubjectOf, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
-import type { RunOptions } from '../../../../core/maintain/record.ts'
-import { isFinished, isSkipped, oldPoolOf, type RunRecord } from '../../../../core/maintain/record.ts'
-import {
-  hasHadCommand,
-  hasRetiredMark,
-  isRetired,
-  matchesSelector,
-  nodesToRetire,
-} from '../../../../core/maintain/retired-nodes.ts'
-import { named } from '../../../../core/nodes/state/problem.ts'
-import { usageError } from '../../../user-error.ts'
-import type { MaintainRequest } from './request.ts'
-import { refusal } from './session.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import { remedyFor } from '../../api/causes.ts'
+import { zoneOf } from '../../api/node-facts.ts'
+import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../base/some-of.ts'
+import { named } from '../nodes/state/problem.ts'
+import { invalid, type MaintainRequest, refusal } from './maintain-request.ts'
+import { isChosen, isSubjectOf, isSuspectOfRun } from './node-changes.ts'
+import type { RunOptions } from './record.ts'
+import { isFinished, isSkipped, oldPoolOf, type RunRecord } from './record.ts'
+import { hasHadCommand, hasRetiredMark, isRetired, matchesSelector, nodesToRetire } from './retired-nodes.ts'
 
 const namesOf = (nodes: readonly Node[]): string[] => nodes.map(({ metadata }) => metadata.name)
 
@@ -60,7 +52,7 @@ export function withStoredRetirement(request: MaintainRequest, { options }: RunR
   const given = request.options.retirement
   if (stored === undefined || given === undefined) return request
   if (given.replaces && !stored.replaces)
-    throw usageError('the unfinished run has no --replace', 'remove it, or give the run up with --abort')
+    throw invalid('the unfinished run has no --replace', 'remove it, or give the run up with --abort')
   if (stored.hasCommand && !given.hasCommand && !request.isDryRun)
     throw refusal(
       'the unfinished run has a command that this command line lacks',

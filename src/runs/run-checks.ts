@@ -3,17 +3,15 @@
  * the planner or stored in the cluster.
  */
 
-import type { Node } from '../../../../api/builtin/node.ts'
-import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../../../../core/maintain/checks.ts'
-import type { CommandOutcome, RunOptions } from '../../../../core/maintain/record.ts'
-import { valuesOf } from '../../../../core/maintain/targets.ts'
-import { named } from '../../../../core/nodes/state/problem.ts'
-import type { RunnerChecks } from '../../../../runs/runner-checks.ts'
-import type { CommandContext } from '../../../define-command.ts'
-import type { CommandCluster, CommandSession } from './command-cluster.ts'
-import { lastLineReader, runWithOutput } from './node-command.ts'
-import { askTimeoutMs } from './request.ts'
-import { isText, refusal } from './session.ts'
+import type { Node } from '../api/builtin/node.ts'
+import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../core/maintain/checks.ts'
+import { askTimeoutMs, refusal } from '../core/maintain/maintain-request.ts'
+import type { CommandOutcome, RunOptions } from '../core/maintain/record.ts'
+import { valuesOf } from '../core/maintain/targets.ts'
+import { named } from '../core/nodes/state/problem.ts'
+import type { Caller } from './caller.ts'
+import type { RunnerChecks } from './runner-checks.ts'
+import type { Session } from './session.ts'
 
 interface CheckResult {
   readonly check: RunCheck
@@ -32,18 +30,16 @@ const describeFailure = (result: CheckResult): string =>
 export class RunChecks implements RunnerChecks {
   readonly all: readonly RunCheck[]
   readonly timeoutMs: number
-  readonly #context: CommandContext
-  readonly #cluster: CommandCluster
+  readonly #caller: Caller
   /** Whether each check passed the last time. This map and `#lastFailures` are keyed by `titleOf(result)`. */
   readonly #passes = new Map<string, boolean>()
   readonly #lastFailures = new Map<string, CheckResult>()
   readonly #calls = new Set<Promise<unknown>>()
 
-  constructor({ context, request, commandCluster }: CommandSession, options: RunOptions) {
+  constructor({ caller, request }: Session, options: RunOptions) {
     this.all = request.checks
     this.timeoutMs = askTimeoutMs(options)
-    this.#context = context
-    this.#cluster = commandCluster
+    this.#caller = caller
   }
 
   readonly run: RunnerChecks['run'] = async (check, node, signal) => {
@@ -66,7 +62,7 @@ export class RunChecks implements RunnerChecks {
 
   /**
    * Runs each `--healthy-if` check once.
-   * @throws UserError if a check fails.
+   * @throws RunError if a check fails.
    */
   async requireHealthyService(): Promise<void> {
     const failures = await this.#failuresOf(({ role }) => role === 'Service', undefined)
@@ -86,7 +82,7 @@ export class RunChecks implements RunnerChecks {
   /**
    * Runs the per-node checks once on a node that has not been changed yet. A check that already fails there would later
    * put the blame on the change of the first node.
-   * @throws UserError if a check fails.
+   * @throws RunError if a check fails.
    */
   async requireWorkingNodeChecks(node: Node | undefined): Promise<void> {
     const failures = node && (await this.#failuresOf(judgesOneNode, node))
@@ -99,9 +95,9 @@ export class RunChecks implements RunnerChecks {
   }
 
   async #failuresOf(isDue: (check: RunCheck) => boolean, node: Node | undefined): Promise<string> {
-    const { output, signal } = this.#context
+    const signal = this.#caller.cancel
     const due = this.all.filter(isDue)
-    if (due.length > 0 && isText(this.#context)) output.hint(`running ${named(due)}`)
+    if (due.length > 0) this.#caller.say('Step', `running ${named(due)}`)
     const results = await Promise.all(due.map((check) => this.#call(check, node, signal)))
     signal.throwIfAborted()
     return results
@@ -111,26 +107,22 @@ export class RunChecks implements RunnerChecks {
   }
 
   async #call(check: RunCheck, node: Node | undefined, signal: AbortSignal): Promise<CheckResult> {
-    const last = lastLineReader()
     const values = node && valuesOf(node)
-    const task = { command: check.command, values, cluster: this.#cluster, timeoutMs: this.timeoutMs, signal }
-    const call = runWithOutput(this.#context, task, [last])
+    const call = this.#caller.capture({ command: check.command, values, timeoutMs: this.timeoutMs, signal }, true)
     this.#calls.add(call)
-    const outcome = await call.finally(() => this.#calls.delete(call))
-    return { check, node: values?.node, outcome, line: last.line }
+    const { outcome, line } = await call.finally(() => this.#calls.delete(call))
+    return { check, node: values?.node, outcome, line }
   }
 
-  /** Prints a check's result only if it has changed from pass to fail or back, because a check runs every few seconds. */
+  /** Shows a check's result only if it has changed from pass to fail or back, because a check runs every few seconds. */
   #show(result: CheckResult): void {
-    const { output, format } = this.#context
     const { check, node, outcome, line } = result
     const title = titleOf(result)
     const passed = outcome === 0
     const isChange = passed !== (this.#passes.get(title) ?? true)
     this.#passes.set(title, passed)
     if (!passed) this.#lastFailures.set(title, result)
-    if (!isChange) return
-    if (format === 'json') output.event({ event: 'check', check: check.name, node, passed, outcome, line })
-    else (isText(this.#context) ? output.line : output.note)(passed ? `${title} passes again` : describeFailure(result))
+    const event = { check: check.name, node, passed, outcome, line }
+    if (isChange) this.#caller.showCheck(passed ? `${title} passes again` : describeFailure(result), event)
   }
 }

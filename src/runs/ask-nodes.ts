@@ -3,30 +3,25 @@
  * and `ansible-playbook --list-hosts`, which says whether the playbook reaches it.
  */
 
-import type { Node } from '../../../../api/builtin/node.ts'
-import { isControlNode } from '../../../../api/node-facts.ts'
-import { plural } from '../../../../base/plural.ts'
-import { describeEnding } from '../../../../core/maintain/checks.ts'
-import { roomForFailures } from '../../../../core/maintain/failures.ts'
-import { playbookLimit, reachesNode } from '../../../../core/maintain/playbook.ts'
-import type { CommandOutcome } from '../../../../core/maintain/record.ts'
-import type { CommandValues } from '../../../../core/maintain/targets.ts'
-import { valuesOf } from '../../../../core/maintain/targets.ts'
-import { mapConcurrently } from '../../../../kube/map-concurrently.ts'
-import type { Answers } from '../../../../runs/choose-nodes.ts'
-import type { RunStore } from '../../../../runs/run-store.ts'
-import type { CommandContext } from '../../../define-command.ts'
-import type { CommandSession } from './command-cluster.ts'
-import { lastLineReader, runWithOutput } from './node-command.ts'
-import { askTimeoutMs } from './request.ts'
-import { isText, refusal } from './session.ts'
-import { OR_SKIP, skipLine } from './way-out.ts'
+import type { Node } from '../api/builtin/node.ts'
+import { isControlNode } from '../api/node-facts.ts'
+import { plural } from '../base/plural.ts'
+import { describeEnding } from '../core/maintain/checks.ts'
+import { roomForFailures } from '../core/maintain/failures.ts'
+import { askTimeoutMs, type RunError, refusal } from '../core/maintain/maintain-request.ts'
+import { playbookLimit, reachesNode } from '../core/maintain/playbook.ts'
+import type { CommandOutcome } from '../core/maintain/record.ts'
+import type { CommandValues } from '../core/maintain/targets.ts'
+import { valuesOf } from '../core/maintain/targets.ts'
+import { mapConcurrently } from '../kube/map-concurrently.ts'
+import type { Caller } from './caller.ts'
+import type { Answers } from './choose-nodes.ts'
+import type { RunStore } from './run-store.ts'
+import type { Session } from './session.ts'
 
-type AskingSession = CommandSession & { readonly store: RunStore }
+type AskingSession = Session & { readonly store: RunStore }
 
 const AT_A_TIME = 4
-/** How many characters of a command's stdout are judged. */
-const MAX_STDOUT_LENGTH = 1 << 20
 
 interface Answer {
   readonly values: CommandValues
@@ -42,31 +37,22 @@ interface Answer {
  * than `tolerated`, no further node is started, because each one could take the whole timeout.
  */
 async function askEach(
-  { context, request, store, commandCluster: cluster }: AskingSession,
+  { caller, request, store }: AskingSession,
   { command, tolerated = 0 }: { command: readonly string[]; tolerated?: number },
   nodes: readonly Node[],
   refuses: (outcome: CommandOutcome, values: CommandValues, stdout: readonly string[]) => boolean,
 ): Promise<Answer[]> {
-  const task = { command, cluster, timeoutMs: askTimeoutMs(store.record.options), signal: context.signal }
+  const task = { command, timeoutMs: askTimeoutMs(store.record.options), signal: caller.cancel }
   let refusals = 0
   const all = nodes.map((node) => valuesOf(node, request.verb === 'retire'))
   const answers = await mapConcurrently(all, AT_A_TIME, async (values): Promise<Answer[]> => {
-    if (refusals > tolerated || context.signal.aborted) return []
-    const stdout: string[] = []
-    let length = 0
-    const keep = (lines: readonly string[]): void => {
-      for (const line of lines) {
-        length += line.length + 1
-        if (length <= MAX_STDOUT_LENGTH) stdout.push(line)
-      }
-    }
-    const stderr = lastLineReader()
-    const outcome = await runWithOutput(context, { ...task, values }, [{ lines: keep }, stderr])
+    if (refusals > tolerated || caller.cancel.aborted) return []
+    const { outcome, stdout, line } = await caller.capture({ ...task, values })
     const isRefusal = refuses(outcome, values, stdout)
     if (isRefusal) refusals += 1
-    return [{ values, outcome, isRefusal, lastLine: stderr.line }]
+    return [{ values, outcome, isRefusal, lastLine: line }]
   })
-  context.signal.throwIfAborted()
+  caller.cancel.throwIfAborted()
   return answers.flat()
 }
 
@@ -75,27 +61,26 @@ function describeAnswer({ values, outcome, lastLine }: Answer): string {
   return `${values.node}: ${what}${lastLine && ` (${lastLine})`}`
 }
 
-export function warnOfShellSyntax({ output }: CommandContext, option: string, command: readonly string[]): void {
+export function warnOfShellSyntax(caller: Caller, option: string, command: readonly string[]): void {
   // The search stops at `ssh`, because a shell operator after it is interpreted by the node's shell and needs no warning.
   const operator = command.find((word) => /^(\|\|?|&&|;|>|<)$|(^|\/)ssh$/.test(word))
   if (operator?.endsWith('ssh') === false)
-    output.note(`kobe: ${option} has no shell, so "${operator}" is only an argument; for a shell, write: sh -c '...'`)
+    caller.say(
+      'Warning',
+      `${option} has no shell, so "${operator}" is only an argument; for a shell, write: sh -c '...'`,
+    )
 }
 
-/** Returns the command line that leaves out the nodes of these answers, unless one is a control node. */
-function lineWithout(
-  { request }: AskingSession,
-  nodes: readonly Node[],
-  answers: readonly Answer[],
-): string | undefined {
+/** Returns the nodes of these answers for a `--skip`, unless one is a control node. */
+function toSkip(nodes: readonly Node[], answers: readonly Answer[]): RunError['advice']['skip'] {
   const names = answers.map(({ values }) => values.node)
   const hasControlNode = nodes.some((node) => isControlNode(node) && names.includes(node.metadata.name))
-  return hasControlNode ? undefined : skipLine(request, names, false)
+  return hasControlNode ? undefined : { nodes: names, resumes: false }
 }
 
 /**
  * Runs the `--only-if` command for each node. Exit code 1 means that the node needs no work.
- * @throws UserError if the command ends with anything but exit code 0 or 1, unless `--max-failed` allows that.
+ * @throws RunError if the command ends with anything but exit code 0 or 1, unless `--max-failed` allows that.
  */
 export async function askOnlyIf(
   session: AskingSession,
@@ -103,18 +88,18 @@ export async function askOnlyIf(
   nodes: readonly Node[],
 ): Promise<Answers> {
   const { record } = session.store
-  warnOfShellSyntax(session.context, '--only-if', onlyIf)
-  if (isText(session.context)) session.context.output.hint(`running --only-if for ${plural(nodes.length, 'node')}`)
+  warnOfShellSyntax(session.caller, '--only-if', onlyIf)
+  session.caller.say('Step', `running --only-if for ${plural(nodes.length, 'node')}`)
   const tolerated = roomForFailures(record, nodes)
   const answers = await askEach(session, { command: onlyIf, tolerated }, nodes, (code) => code !== 0 && code !== 1)
   const refusals = answers.filter(({ isRefusal }) => isRefusal)
-  const line = lineWithout(session, nodes, refusals)
-  if (refusals.length > (line === undefined ? 0 : tolerated))
+  const skip = toSkip(nodes, refusals)
+  if (refusals.length > (skip === undefined ? 0 : tolerated))
     throw refusal(
       'the run is refused, because --only-if gave no answer',
       refusals.map(describeAnswer).join('; '),
-      `make it exit with 0 for a node that needs work, and with 1 for one that does not; nothing was changed${line ? OR_SKIP : ''}`,
-      line,
+      `make it exit with 0 for a node that needs work, and with 1 for one that does not; nothing was changed`,
+      skip,
     )
   return {
     unneeded: answers
@@ -130,14 +115,13 @@ export async function askOnlyIf(
 
 /**
  * Checks that an `ansible-playbook` command has a play for each of the nodes. Other commands are not checked.
- * @throws UserError if the playbook would skip one of the nodes.
+ * @throws RunError if the playbook would skip one of the nodes.
  */
 export async function requirePlaysFor(session: AskingSession, nodes: readonly Node[]): Promise<void> {
   const { command, checksHosts } = session.request
   const limit = playbookLimit(command)
   if (limit === undefined || !checksHosts || nodes.length === 0) return
-  if (isText(session.context))
-    session.context.output.hint(`checking that the playbook reaches ${plural(nodes.length, 'node')}`)
+  session.caller.say('Step', `checking that the playbook reaches ${plural(nodes.length, 'node')}`)
   const answers = await askEach(
     session,
     { command: command.toSpliced(1, 0, '--list-hosts') },
@@ -145,12 +129,12 @@ export async function requirePlaysFor(session: AskingSession, nodes: readonly No
     (outcome, values, stdout) => outcome !== 0 || !reachesNode(limit, values, stdout),
   )
   const missed = answers.filter(({ isRefusal }) => isRefusal)
-  const line = lineWithout(session, nodes, missed)
+  const skip = toSkip(nodes, missed)
   if (missed.length > 0)
     throw refusal(
       'the run is refused, because `ansible-playbook --list-hosts` does not show that a play reaches every node',
       missed.map(describeAnswer).join('; '),
-      `check the inventory (-i) and the \`hosts\` of the plays, or add --skip-host-check if the playbook adds its hosts as it runs; nothing was changed${line ? OR_SKIP : ''}`,
-      line,
+      `check the inventory (-i) and the \`hosts\` of the plays, or add --skip-host-check if the playbook adds its hosts as it runs; nothing was changed`,
+      skip,
     )
 }

@@ -1,13 +1,10 @@
 /** Keeps a run of `kobe node maintain` from spreading a change past a node that an earlier, aborted run has left as suspect. */
 
-import type { Node } from '../../../../api/builtin/node.ts'
-import { assumedDone, isChosen, isSuspectOfRun, suspectsOfRun } from '../../../../core/maintain/node-changes.ts'
-import { isSkipped, type RunRecord } from '../../../../core/maintain/record.ts'
-import { named } from '../../../../core/nodes/state/problem.ts'
-import { usageError } from '../../../user-error.ts'
-import type { MaintainRequest } from './request.ts'
-import { refusal } from './session.ts'
-import { OR_SKIP, skipLine } from './way-out.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import { named } from '../nodes/state/problem.ts'
+import { invalid, type MaintainRequest, refusal } from './maintain-request.ts'
+import { assumedDone, isChosen, isSuspectOfRun, suspectsOfRun } from './node-changes.ts'
+import { isSkipped, type RunRecord } from './record.ts'
 
 /** Returns the commands with which a new run begins: those of the suspect nodes that the user has repaired by hand. */
 export function acceptedSuspects(
@@ -18,7 +15,7 @@ export function acceptedSuspects(
   const entries = assumeDone.map((name) => {
     const node = nodes.find((one) => one.metadata.name === name && isSuspectOfRun(one))
     if (node === undefined)
-      throw usageError(`--assume-done needs --resume, because ${name} is not suspect`, 'add that option')
+      throw invalid(`--assume-done needs --resume, because ${name} is not suspect`, 'add that option')
     return [name, assumedDone(node, now)] as const
   })
   return new Map(entries)
@@ -36,7 +33,7 @@ export function refuseEarlierSuspects(request: MaintainRequest, record: RunRecor
   throw refusal(
     `an earlier run has probably broken ${named(suspects)}`,
     'the same command would probably break the next node too',
-    `run a corrected command with ${options} and without --scheduled, or repair and uncordon ${named(suspects)}${OR_SKIP}`,
-    skipLine(request, suspects, false),
+    `run a corrected command with ${options} and without --scheduled, or repair and uncordon ${named(suspects)}`,
+    { nodes: suspects, resumes: false },
   )
 }

@@ -1,0 +1,68 @@
+/** Defines what a user asks of a run, and the errors with which a run is refused or ends. */
+
+import { parseDuration } from '../../api/duration.ts'
+import type { RunCheck } from './checks.ts'
+import type { RunOptions, RunRecord } from './record.ts'
+import type { Resumption } from './resume.ts'
+import { ASK_TIMEOUT } from './run-defaults.ts'
+
+export interface MaintainRequest extends Resumption {
+  readonly verb: 'maintain' | 'retire'
+  readonly mode: 'start' | 'resume' | 'abort'
+  /** True with `--scheduled`. The mode `start` then becomes `resume` if that option has left an unfinished run. */
+  readonly isScheduled: boolean
+  /** True if `--scheduled` has turned the request into a resume. Such a run may choose its nodes again. */
+  readonly isNextNight?: boolean
+  readonly command: readonly string[]
+  /** The file name of the command's program. Unlike the arguments, it may be stored. */
+  readonly program: string
+  /** The `--only-if` command, split into words. Like the main command, it is never stored in the cluster. */
+  readonly onlyIf: readonly string[] | undefined
+  /** The commands of `--healthy-if` and `--next-if`. They are never stored in the cluster. */
+  readonly checks: readonly RunCheck[]
+  /** True with `--without-checks`, which lets a resume have fewer checks than the original run. */
+  readonly dropsChecks: boolean
+  /** True with `--retry-changed`, which retries every node whose command has run. */
+  readonly retriesChanged: boolean
+  /** The words that chose the cluster, which a printed command line has to repeat. */
+  readonly clusterOptions: readonly string[]
+  /** The words with which the user has set a safeguard aside or has decided about a node. */
+  readonly overrideWords: readonly string[]
+  readonly checksHosts: boolean
+  readonly hasSelectors: boolean
+  readonly selection: RunRecord['selection']
+  readonly isDryRun: boolean
+}
+
+/** Returns how long each call of `--only-if`, of a check, and of the check of a playbook's hosts may take. */
+export const askTimeoutMs = ({ askTimeout = ASK_TIMEOUT }: RunOptions): number => parseDuration(askTimeout) ?? 0
+
+interface Advice {
+  readonly why?: string | undefined
+  /** What to do. It has no word of the user's commands, and so may be sent and written to a report. */
+  readonly fix?: string | undefined
+  /** Set if `fix` says how to continue, repeat or give up the run. */
+  readonly isUnfinished?: boolean
+  /** The workers without which the same request would get further, and whether it then has to resume the run. */
+  readonly skip?: { readonly nodes: readonly string[]; readonly resumes: boolean } | undefined
+  /** The options with which a resume runs a corrected command on the nodes that need it. */
+  readonly retries?: readonly string[] | undefined
+}
+
+export class RunError extends Error {
+  override readonly name = 'RunError'
+  /** The first three have changed nothing. `Postponed` has run out of time, and `Lost` has lost its lock or its API server. */
+  readonly kind: 'Invalid' | 'Denied' | 'Refused' | 'Postponed' | 'Lost' | 'Failed' | 'Interrupted'
+  readonly advice: Advice
+
+  constructor(kind: RunError['kind'], message: string, advice: Advice) {
+    super(message)
+    this.kind = kind
+    this.advice = advice
+  }
+}
+
+export const refusal = (message: string, why: string | undefined, fix: string, skip?: Advice['skip']): RunError =>
+  new RunError('Refused', message, { why, fix, skip })
+
+export const invalid = (message: string, fix: string): RunError => new RunError('Invalid', message, { fix })

@@ -1,0 +1,91 @@
+/** Defines what a run needs from whoever starts it: a cluster with its clock, and callbacks for everything outside of that cluster. */
+
+import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperation, NodeOperationStatus } from '../api/v1alpha1/node-operation.ts'
+import type { CommandOutcome, RunRecord } from '../core/maintain/record.ts'
+import type { CommandValues, Surroundings } from '../core/maintain/targets.ts'
+import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
+import type { Note } from '../core/plan.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import type { Clock } from '../kube/clock.ts'
+import type { Log } from '../kube/log.ts'
+import type { ClientAt } from '../providers/provider.ts'
+import type { Choice } from './choose-nodes.ts'
+import type { Ending } from './ending.ts'
+import type { startPrivateHost } from './private-host.ts'
+import type { RunReceiver } from './run-notifier.ts'
+
+export interface RunCluster {
+  /** `close` also ends any credential plugin that is waiting for a login. */
+  readonly client: KubeClient & { disconnect(): void; close(): void }
+  readonly clientAt: ClientAt
+  /** The API server's clock. */
+  readonly clock: Clock
+  readonly context: string
+  readonly server: string
+}
+
+/** One start of a user's command. */
+export interface Call {
+  readonly command: readonly string[]
+  /** The node's values for placeholders such as `{node}`. Undefined for a command that is about the whole cluster. */
+  readonly values: CommandValues | undefined
+  readonly timeoutMs: number
+  /** The signal that kills the command when it is aborted. */
+  readonly signal: AbortSignal
+  /** Stores the outcome. It is called before the rest of the output is printed, and must not reject. */
+  readonly storeOutcome?: (outcome: CommandOutcome) => Promise<void>
+}
+
+export interface Captured {
+  readonly outcome: CommandOutcome
+  readonly stdout: readonly string[]
+  /** The last line of stderr that is not empty. */
+  readonly line: string
+}
+
+export interface Follower {
+  /** Is called several times a second, also if nothing has changed. */
+  operation(operation: NodeOperation, record: RunRecord): void
+  note(note: Omit<Note, 'about'>): void
+  /** `hasEnded` is false if the operation was cut short. */
+  done(hasEnded: boolean): Promise<void>
+}
+
+export interface Caller {
+  /** The name of this process in the run's lock, and that of its machine. */
+  readonly identity: string
+  readonly host: string
+  /** Lets the nodes in progress finish, and starts no others. */
+  readonly cancel: AbortSignal
+  /** Ends the user's commands that are in progress. */
+  readonly kill: AbortSignal
+  readonly receivers: readonly RunReceiver[]
+  /** Returns the time of `--until` by the cluster's clock, which is known only after the first response. */
+  until(): number | undefined
+  surroundings(): Promise<Surroundings>
+  /** `Info` is part of the run's story, `Step` and `Wait` say what takes time, and `Outage` is about the connection. */
+  say(kind: 'Info' | 'Step' | 'Wait' | 'Warning' | 'Outage', text: string): void
+  /** May throw to refuse the run. */
+  showPlan(choice: Choice, record: RunRecord, cluster: ManagedCluster): Promise<void>
+  showCheck(text: string, event: { readonly passed: boolean }): void
+  /** Rejects unless the user accepts the plan, or the abort that returns these nodes to service. */
+  confirm(what: { readonly plan: RolloutPlan } | { readonly givenBack: readonly string[] }): Promise<void>
+  /** Runs a node's command, which is empty if `kobe node retire` has none. Neither this nor `capture` may reject. */
+  runCommand(call: Call & { readonly values: CommandValues }): Promise<CommandOutcome>
+  /** Runs a command without showing its output. With `mergesStreams`, its stdout counts as stderr. */
+  capture(call: Call, mergesStreams?: boolean): Promise<Captured>
+  follow(record: RunRecord, plan: RolloutPlan, hasRebooted: (node: string) => boolean): Follower
+  /** Returns why an operation has failed, without what the caller shows by itself. */
+  causeOf(ended: NodeOperationStatus): string | undefined
+  /** Is called before the last notification, which may take a while. */
+  keepReport(ending: Ending): void
+  /** Replaces what is too slow, or too rare, on a virtual clock. */
+  readonly virtual?: {
+    readonly tickMs: number
+    readonly id: string
+    readonly log: Log
+    readonly startHost: typeof startPrivateHost
+    digestFor(id: string): string
+  }
+}

@@ -1,0 +1,63 @@
+/** Says which nodes a run leaves cordoned, and why. */
+
+import type { Node } from '../api/builtin/node.ts'
+import { asTyped } from '../base/shell-quoted.ts'
+import { idleFacts } from '../controllers/cluster/members.ts'
+import { describeOutcome, hasSucceeded, mayStillRun } from '../core/maintain/command-stage.ts'
+import type { MaintainRequest } from '../core/maintain/maintain-request.ts'
+import { isSuspectOfRun } from '../core/maintain/node-changes.ts'
+import { staysCordoned } from '../core/maintain/plan-run-end.ts'
+import { isFinished, type RunRecord } from '../core/maintain/record.ts'
+import { isRetired } from '../core/maintain/retired-nodes.ts'
+import { awaitsUncordon } from '../core/nodes/neighbours/guards.ts'
+
+export interface CordonedNode {
+  readonly node: string
+  readonly why: string
+  /** Set if Kobe also keeps the node out of the load balancers. */
+  readonly isExcluded?: true
+}
+
+/** Returns the options that end a printed kubectl command, so that it reaches the run's cluster and not the current one. */
+export const clusterWords = ({ clusterOptions }: Pick<MaintainRequest, 'clusterOptions'>): string =>
+  clusterOptions.map((word) => ` ${asTyped(word)}`).join('')
+
+export function cordonedNodes(
+  nodes: readonly Node[],
+  record: RunRecord | undefined,
+  request: MaintainRequest,
+): CordonedNode[] {
+  return nodes
+    .filter(
+      (node) =>
+        staysCordoned(node, record) ||
+        isSuspectOfRun(node) ||
+        (node.spec?.unschedulable && !record?.options.retirement && record?.commands.has(node.metadata.name)),
+    )
+    .map((node) => ({
+      node: node.metadata.name,
+      why: whyCordoned(node, record, request),
+      ...(staysExcluded(node, record) && { isExcluded: true }),
+    }))
+}
+
+function staysExcluded(node: Node, record: RunRecord | undefined): boolean {
+  const facts = idleFacts(node)
+  return (
+    facts.guards?.loadBalancers === 'ours' &&
+    (staysCordoned(node, record) || isSuspectOfRun(node) || awaitsUncordon(facts))
+  )
+}
+
+function whyCordoned(node: Node, record: RunRecord | undefined, request: MaintainRequest): string {
+  const { name } = node.metadata
+  const command = record?.commands.get(name)
+  if (isSuspectOfRun(node) && !staysCordoned(node, record))
+    return record?.options.retirement ? 'moved pods have failed on it' : 'its command has probably broken it'
+  if (command === undefined) return 'there is no record of its command'
+  if (isFinished(command) && isRetired(node)) return 'it is done, but `kobe node retire` has retired it'
+  if (isFinished(command))
+    return `it is done, but Kobe removes only its own cordons, so no pod has tried it yet; use \`kubectl uncordon ${name}${clusterWords(request)}\``
+  if (hasSucceeded(command)) return `${describeOutcome(command)}, but the run has not seen it come back healthy`
+  return describeOutcome(command) + (mayStillRun(command) ? '; its work may still be going on' : '')
+}
