@@ -97,7 +97,7 @@ test('a new node whose DaemonSet pod stays unready becomes suspect, and holds a 
     expect(message).toMatch(/^Suspect: new-1\..*DaemonSet default\/agent is not Ready on new-1/)
     expect([retired(world), world.cordoned()]).toEqual([['worker-1'], ['new-1']])
     const resumed = await world.retire({ replaces: true, command: scalingGroup(world) })
-    expect([resumed.phase, retired(world)]).toEqual(['Failed', ['worker-1']])
+    expect([resumed.message, retired(world)]).toEqual([expect.stringContaining('pods have failed on'), ['worker-1']])
   }))
 
 test('without a replacement the run stops, and each resume waits again', () =>

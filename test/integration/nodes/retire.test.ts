@@ -272,7 +272,7 @@ test('exit code 255 fails the node, which stays cordoned until a resume has run 
   }))
 
 describe.each([
-  ['the cordons', /cordoning the chosen|Cordoning|Marking/],
+  ['the cordons', undefined],
   ['the trial', /moves first|has yet to show/],
   ['the soak', /must stay Ready/],
   ['the wait for successors', /pods Ready/],
@@ -284,7 +284,8 @@ describe.each([
       await world.clock.after(20_000)
       return world.deleteNode(name)
     }
-    expect((await world.retire({ command, diesAt })).isKilled).toBe(true)
+    const death = diesAt ? { diesAt } : { diesAfter: () => world.cordoned().length === 2 }
+    expect((await world.retire({ command, ...death })).isKilled).toBe(true)
     await world.clock.advance(30_000)
     return command
   }

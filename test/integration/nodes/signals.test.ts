@@ -223,6 +223,8 @@ describe('a check of single nodes', () => {
     inSignalsWorld('maintain', { apps: [WEB] }, async (world) => {
       const calls: string[] = []
       const passes = (node = ''): boolean => {
+        // A run first tries the check on a node that it has not changed.
+        if (world.boots.length === 0) return true
         calls.push(`${node} ${world.cordoned().length} ${isExcluded(world, node)}`)
         return calls.filter((one) => one.startsWith(node)).length > 3
       }
@@ -241,7 +243,7 @@ describe('a check of single nodes', () => {
 
   test('makes the node suspect after five minutes, and holds no repeat of it', () =>
     inSignalsWorld('maintain', { apps: [WEB] }, async (world) => {
-      const check: Check = { role: 'Recovery', isOfNode: true, passes: () => world.boots.length > 1 }
+      const check: Check = { role: 'Recovery', isOfNode: true, passes: () => world.boots.length !== 1 }
       const service: Check = { role: 'Service', passes: () => world.boots.length !== 1 }
       const failed = await world.run({ checks: [check, service] })
       expect(failed.message).toContain(

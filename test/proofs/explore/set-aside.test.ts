@@ -178,7 +178,8 @@ test('a freeze counts against no timeout', () =>
     const freeze = (freezes: RunRequest[]) =>
       updateLease(cell.api.client(), (holder) => ({ holder, requests: { freezes } }))
     const phases = new Set<string>()
-    const writes = [freeze([{ id: 'one', requestedBy: 'bob', since: '' }])]
+    const writes: Promise<void>[] = []
+    cell.clock.setTimer(1_000, () => writes.push(freeze([{ id: 'one', requestedBy: 'bob', since: '' }])))
     cell.clock.setTimer(10 * MINUTE_MS, () => writes.push(freeze([])))
     const { phase, ran } = await run({ diesWhen: (status) => !phases.add(status.phase) })
     await Promise.all(writes)
@@ -268,7 +269,7 @@ test('in a week of nights, three bad nodes keep no patch from any other node', {
     expect(record && nodesNeedingALook(record)).toEqual([
       { node: blocked, why: expect.stringContaining('vault') },
       { node: failing, why: 'its command exited with 1' },
-      { node: dying, why: '--only-if exited with 255' },
+      { node: dying, why: '--only-if gave no answer: it exited with 255' },
     ])
     const outcomes = workers(20).map((name) => [name, lastTurnOf(cell.node(name))?.outcome])
     expect(outcomes.filter(([, outcome]) => outcome !== 'Succeeded')).toEqual([

@@ -45,6 +45,8 @@ export interface VirtualRun {
   readonly isCancelledWhen?: () => boolean
   /** The process is killed as soon as this returns true for the operation's status. */
   readonly diesWhen?: (status: Stored) => boolean
+  /** The process is killed as soon as this returns true for an object that anybody has written. */
+  readonly diesAfter?: (written: Stored) => boolean
 }
 
 async function reboot({ api, clock }: RunWorld, name: string): Promise<CommandOutcome> {
@@ -148,6 +150,7 @@ async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRu
       startHost: async () => ({ client: new FakeApiServer(cluster.clock).client(), close: async () => undefined }),
     },
   }
+  if (run.diesAfter) world.api.listeners.push(({ object }) => seen.outcome || (run.diesAfter!(object) && life.abort()))
   await clock.advance(START_MS)
   performRun(request, cluster, caller).then(
     (outcome) => Object.assign(seen, { outcome }),
@@ -168,7 +171,7 @@ async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRu
 export async function runVirtually(world: RunWorld, run: VirtualRun = {}): Promise<Stored> {
   const { plan, status, outcome } = await perform(world, await requestOf(world, run), run)
   const { ending, error } = outcome ?? {}
-  if (status) return { ...status, plan, error, timeline: ending?.timeline, isKilled: outcome === undefined }
+  if (status || !outcome) return { ...status, plan, error, timeline: ending?.timeline, isKilled: outcome === undefined }
   const message = [error?.message, error?.advice.why].filter(Boolean).join(': ')
   return { phase: error && error.kind !== 'Failed' ? 'Refused' : 'Idle', message, plan, error }
 }
