@@ -23,14 +23,10 @@ const NODE_LAYERS = [
   'rotation',
 ]
 
+const never = (name, comment, from, to) => ({ name, comment, severity: 'error', from, to })
+
 /** Also forbids what is imported on the way through other modules. */
-const neverReaches = (name, comment, from, to) => ({
-  name,
-  comment,
-  severity: 'error',
-  from: { path: from },
-  to: { ...to, reachable: true },
-})
+const neverReaches = (name, comment, from, to) => never(name, comment, { path: from }, { ...to, reachable: true })
 
 /** The files directly in src/: the entry point, the environment and the version. */
 const TOP = '^src/[^/]+$'
@@ -58,13 +54,12 @@ module.exports = {
         pathNot: `^src/core/nodes/(${['$1', ...NODE_LAYERS.slice(0, index)].join('|')})/`,
       },
     })),
-    {
-      name: 'node-rules-read-the-profile',
-      comment: 'A rule must not depend on the command. Read a column of `facts.profile`, or add one.',
-      severity: 'error',
-      from: { pathNot: '^src/core/nodes/(state/profile|cluster/plan-node-operation)\\.ts$' },
-      to: { path: '^src/core/nodes/state/way\\.ts$' },
-    },
+    never(
+      'node-rules-read-the-profile',
+      'A rule must not depend on the command. Read a column of `facts.profile`, or add one.',
+      { pathNot: '^src/core/nodes/(state/profile|cluster/plan-node-operation)\\.ts$' },
+      { path: '^src/core/nodes/state/way\\.ts$' },
+    ),
     {
       name: 'no-cycles',
       severity: 'error',
@@ -83,20 +78,18 @@ module.exports = {
     only('core-is-pure', 'core/ may see api/ only: gather what it needs in observe.ts and pass it in.', '^src/core/', [
       '^src/api/',
     ]),
-    {
-      name: 'core-no-node',
-      comment: 'core/ has no I/O: no node built-ins and no packages that do I/O.',
-      severity: 'error',
-      from: { path: '^src/core/' },
-      to: { dependencyTypes: ['core', 'npm-dev'] },
-    },
-    {
-      name: 'base-no-node',
-      comment: 'base/ has no I/O either. A hash is a pure function, although it comes from a built-in.',
-      severity: 'error',
-      from: { path: '^src/base/' },
-      to: { dependencyTypes: ['core', 'npm-dev'], pathNot: '^(node:)?crypto$' },
-    },
+    never(
+      'core-no-node',
+      'core/ has no I/O: no node built-ins and no packages that do I/O.',
+      { path: '^src/core/' },
+      { dependencyTypes: ['core', 'npm-dev'] },
+    ),
+    never(
+      'base-no-node',
+      'base/ has no I/O either. A hash is a pure function, although it comes from a built-in.',
+      { path: '^src/base/' },
+      { dependencyTypes: ['core', 'npm-dev'], pathNot: '^(node:)?crypto$' },
+    ),
     only('kube-sees-api', 'kube/ is the only code that talks to a Kubernetes API; it decides nothing.', '^src/kube/', [
       '^src/net/',
       '^src/api/',
@@ -217,20 +210,18 @@ module.exports = {
       from: { path: '^src/backends/(?!embedded/)' },
       to: { path: `${EMBEDDED}(control-plane|simulation)/` },
     },
-    {
-      name: 'container-node-is-a-program',
-      comment: 'It runs in a container. Move what the backend needs too into backends/embedded/records/.',
-      severity: 'error',
-      from: { pathNot: '^src/backends/embedded/container-node/' },
-      to: { path: '^src/backends/embedded/container-node/' },
-    },
-    {
-      name: 'one-door-to-control-plane',
-      comment: 'Import control-plane/index.ts; export from there what is missing.',
-      severity: 'error',
-      from: { pathNot: `${EMBEDDED}control-plane/` },
-      to: { path: `${EMBEDDED}control-plane/(?!index\\.ts$)` },
-    },
+    never(
+      'container-node-is-a-program',
+      'It runs in a container. Move what the backend needs too into backends/embedded/records/.',
+      { pathNot: '^src/backends/embedded/container-node/' },
+      { path: '^src/backends/embedded/container-node/' },
+    ),
+    never(
+      'one-door-to-control-plane',
+      'Import control-plane/index.ts; export from there what is missing.',
+      { pathNot: `${EMBEDDED}control-plane/` },
+      { path: `${EMBEDDED}control-plane/(?!index\\.ts$)` },
+    ),
     only('http', 'http/ writes objects and reads caches; it never calls a controller.', '^src/http/', [
       '^src/net/',
       '^src/api/',
@@ -255,13 +246,22 @@ module.exports = {
         TOP,
       ],
     ),
-    {
-      name: 'nothing-imports-cli',
-      comment: 'What prints or chooses an exit code belongs in cli/.',
-      severity: 'error',
-      from: { path: '^src/(?!cli/)[^/]+/' },
-      to: { path: '^src/cli/' },
-    },
+    only('runs', 'runs/ neither serves nor calls the HTTP API. What prints or asks belongs in cli/.', '^src/runs/', [
+      '^src/(api|core|kube|net|controllers|migrations|operator|providers)/',
+      `${EMBEDDED}control-plane/`,
+    ]),
+    never(
+      'only-cli-imports-runs',
+      'The operator never performs a run. Move what both need into core/ or controllers/.',
+      { path: '^src/(?!(cli|runs)/)[^/]+/' },
+      { path: '^src/runs/' },
+    ),
+    never(
+      'nothing-imports-cli',
+      'What prints or chooses an exit code belongs in cli/.',
+      { path: '^src/(?!cli/)[^/]+/' },
+      { path: '^src/cli/' },
+    ),
     neverReaches('controllers-know-no-adapter', 'operator/ chooses the adapters.', '^src/controllers/', {
       path: '^src/(backends|providers)/[^/]+/',
     }),

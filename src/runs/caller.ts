@@ -1,17 +1,21 @@
-/** Defines what a run needs from whoever starts it: a cluster with its clock, and callbacks for everything outside of that cluster. */
+/** Defines what passes between a run and its caller: a cluster with its clock, callbacks for everything outside of it, and the ending. */
 
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../api/v1alpha1/node-operation.ts'
+import type { RunError } from '../core/maintain/maintain-request.ts'
+import type { NodeChanges } from '../core/maintain/node-changes.ts'
 import type { CommandOutcome, RunRecord } from '../core/maintain/record.ts'
 import type { CommandValues, Surroundings } from '../core/maintain/targets.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Note } from '../core/plan.ts'
+import type { Timeline } from '../core/timeline/timeline.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import type { ClientAt } from '../providers/provider.ts'
-import type { Choice } from './choose-nodes.ts'
-import type { Ending } from './ending.ts'
+import type { Choice, SkippedNode } from './choose-nodes.ts'
+import type { CordonedNode } from './cordoned-nodes.ts'
+import type { UnreleasedNode } from './node-marks.ts'
 import type { startPrivateHost } from './private-host.ts'
 import type { RunReceiver } from './run-notifier.ts'
 
@@ -50,6 +54,38 @@ export interface Follower {
   note(note: Omit<Note, 'about'>): void
   /** `hasEnded` is false if the operation was cut short. */
   done(hasEnded: boolean): Promise<void>
+}
+
+export interface RunResult extends NodeChanges {
+  /** The emptied nodes that the user may now delete. Set only for `kobe node retire`. */
+  readonly deletable?: readonly string[]
+  readonly done: readonly string[]
+  /** The nodes of `done` that got another command or other arguments than the last resume had. */
+  readonly doneWithOtherCommand?: readonly string[]
+  readonly notDone: readonly string[]
+  readonly suspects: readonly string[]
+  readonly skipped: readonly SkippedNode[]
+  /** The nodes that the run has gone on without, by `--skip` or `--max-failed`. */
+  readonly setAside: readonly SkippedNode[]
+  readonly cordoned: readonly CordonedNode[]
+  /** The nodes from which Kobe could not remove the run's annotations and taints, because the cluster refused the write. */
+  readonly unreleased: readonly UnreleasedNode[]
+  readonly resumable: boolean
+}
+
+export interface Ending {
+  readonly record: RunRecord
+  readonly operation: NodeOperation | undefined
+  readonly timeline: Timeline | undefined
+  /** Whether the operation has ended, and was not cut short. */
+  readonly hasEnded: boolean
+  /** It is undefined if the run could not clean up. */
+  readonly result: RunResult | undefined
+  /** What to do after a failed operation. */
+  readonly remedy: string | undefined
+  readonly error: RunError | undefined
+  /** The finished nodes that still exist. */
+  readonly remaining: readonly string[]
 }
 
 export interface Caller {

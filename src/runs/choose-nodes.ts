@@ -12,7 +12,7 @@ import { type Failure, isFinished, isSkipped, type RunRecord, unprovenNodes } fr
 import { interruptedTest } from '../core/maintain/resume.ts'
 import { hasOpenFailures, isClosedByRun } from '../core/maintain/unsettled-change.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
-import type { OperationRunner } from './operation-runner.ts'
+import type { Clock } from '../kube/clock.ts'
 
 export interface SkippedNode {
   readonly node: string
@@ -23,7 +23,7 @@ export interface SkippedNode {
 export type Answers = Readonly<Record<'unneeded' | 'unanswered', readonly SkippedNode[]>>
 
 interface Choosing {
-  readonly runner: Pick<OperationRunner, 'plan' | 'clock'>
+  readonly runner: { readonly clock: Clock; plan(signal: AbortSignal): Promise<RolloutPlan> }
   readonly store: { record: RunRecord }
   readonly nodes: readonly Node[]
   /** Runs `--only-if`. It rejects if the run cannot go on without the nodes that give no answer. */

@@ -40,7 +40,7 @@ import {
 import type { ClientAt } from '../providers/provider.ts'
 import { keepOwnerMark } from './node-marks.ts'
 import { mirrorFreezes, startPrivateHost } from './private-host.ts'
-import { checkRunner, type RunnerChecks } from './runner-checks.ts'
+import type { RunChecks } from './run-checks.ts'
 import { storedTimeline, withTimeline } from './stored-timeline.ts'
 import { type TurnStore, TurnWriter } from './turn-writer.ts'
 
@@ -49,7 +49,7 @@ interface OperationRunnerOptions extends CommandProviderOptions {
   /** The client of the cluster whose nodes are maintained. */
   readonly target: KubeClient
   readonly clientAt: ClientAt
-  readonly checks: RunnerChecks
+  readonly checks: RunChecks
   /** The run's lock, which has the freezes and the cancellation that people have requested. */
   readonly lock: { readonly requests: RunRequests }
   /** Starts the API server that stores the run's ManagedCluster and NodeOperation. Default: an in-memory server in this process. */
@@ -125,7 +125,7 @@ export class OperationRunner {
       component: `kobe-node-${verbOf(options.store.record)}`,
       backends: [],
       providers: [this.provider],
-      runCheckCommand: checkRunner(options.checks),
+      runCheckCommand: options.checks.run,
       clientOf: () => ({ ...guarded, clientAt }),
     })
   }

@@ -4,13 +4,13 @@
  */
 
 import type { Node } from '../api/builtin/node.ts'
+import type { AsyncCheck } from '../controllers/cluster/health/check.ts'
 import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../core/maintain/checks.ts'
 import { askTimeoutMs, refusal } from '../core/maintain/maintain-request.ts'
 import type { CommandOutcome, RunOptions } from '../core/maintain/record.ts'
 import { valuesOf } from '../core/maintain/targets.ts'
 import { named } from '../core/nodes/state/problem.ts'
 import type { Caller } from './caller.ts'
-import type { RunnerChecks } from './runner-checks.ts'
 import type { Session } from './session.ts'
 
 interface CheckResult {
@@ -27,7 +27,7 @@ const titleOf = ({ check, node }: CheckResult): string =>
 const describeFailure = (result: CheckResult): string =>
   `${titleOf(result)}: ${describeEnding(result.outcome)}${result.line && `: ${result.line}`}`
 
-export class RunChecks implements RunnerChecks {
+export class RunChecks {
   readonly all: readonly RunCheck[]
   readonly timeoutMs: number
   readonly #caller: Caller
@@ -42,10 +42,14 @@ export class RunChecks implements RunnerChecks {
     this.#caller = caller
   }
 
-  readonly run: RunnerChecks['run'] = async (check, node, signal) => {
+  /** Runs a check once for the health monitor. */
+  readonly run: AsyncCheck = async ({ name }, { session }, { node: nodeName, signal }) => {
+    const check = this.all.find((one) => one.name === name)
+    const node = nodeName === undefined ? undefined : session?.nodes.get(undefined, nodeName)
+    if (check === undefined || (nodeName !== undefined && node === undefined)) return 'its Node cannot be read'
     const result = await this.#call(check, node, signal)
     if (!signal.aborted) this.#show(result)
-    return result.outcome
+    return result.outcome === 0 ? undefined : describeEnding(result.outcome)
   }
 
   /** Returns one sentence for each failed check that `message` mentions. The sentence quotes the last line of that check's output. */

@@ -40,10 +40,9 @@ import { isKubeError } from '../kube/errors.ts'
 import { randomHex } from '../operator/random-hex.ts'
 import { type Abort, abortRun } from './abort.ts'
 import { askOnlyIf, requirePlaysFor } from './ask-nodes.ts'
-import type { Caller, RunCluster } from './caller.ts'
+import type { Caller, Ending, RunCluster } from './caller.ts'
 import { type Choice, chooseNodes } from './choose-nodes.ts'
 import { endRun } from './end-run.ts'
-import type { Ending } from './ending.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
 import { leftOutError, requireWorkersToSkip } from './left-out.ts'
@@ -72,7 +71,7 @@ export interface Outcome {
 export async function performRun(request: MaintainRequest, cluster: RunCluster, caller: Caller): Promise<Outcome> {
   const lock = new RunLock(cluster.client, caller.identity, cluster.clock)
   // A cancellation closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
-  using _closer = addAbortListener(caller.cancel, () => lock.wasAcquired || cluster.client.close())
+  const closer = addAbortListener(caller.cancel, () => lock.wasAcquired || cluster.client.close())
   const session = { request, cluster, caller, lock, notifier: await createNotifier(request, cluster, caller.receivers) }
   try {
     await requireRights(session, RUN_RIGHTS)
@@ -87,6 +86,7 @@ export async function performRun(request: MaintainRequest, cluster: RunCluster, 
     if (error instanceof RunError) return { error }
     throw error
   } finally {
+    closer[Symbol.dispose]()
     await lock.release().catch((error) => caller.say('Warning', `the lock is left to expire: ${errorMessage(error)}`))
   }
 }

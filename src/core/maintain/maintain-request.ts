@@ -1,10 +1,10 @@
 /** Defines what a user asks of a run, and the errors with which a run is refused or ends. */
 
 import { parseDuration } from '../../api/duration.ts'
+import { ASK_TIMEOUT } from '../../api/run-defaults.ts'
 import type { RunCheck } from './checks.ts'
 import type { RunOptions, RunRecord } from './record.ts'
 import type { Resumption } from './resume.ts'
-import { ASK_TIMEOUT } from './run-defaults.ts'
 
 export interface MaintainRequest extends Resumption {
   readonly verb: 'maintain' | 'retire'

@@ -1,6 +1,7 @@
 /** Builds the record of a new or resumed run, and refuses the run, before any node is changed, if it conflicts with the stored record. */
 
 import type { Node } from '../../api/builtin/node.ts'
+import { RUN_DEFAULTS } from '../../api/run-defaults.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
@@ -26,7 +27,6 @@ import { repairOfNodes } from './repair.ts'
 import { interruptedTest, resumedRecord } from './resume.ts'
 import { chooseNodes, refuseGrownPool, refuseSuspects, withStoredRetirement } from './retirement-checks.ts'
 import { unreachableChosenNodes } from './retirement-stage.ts'
-import { RUN_DEFAULTS } from './run-defaults.ts'
 import { withoutTimesAhead } from './stored-times.ts'
 
 /** The run that a cluster has. */

@@ -157,6 +157,8 @@ function kubeconfigOf(worlds: Record<string, MaintainWorld>, current: string): s
 function advisedCommands(): Set<string> {
   const sources = [
     'cli/commands/node/{maintain,run}/*',
+    'runs/*',
+    'kube/client/connection',
     'cli/host/user-cluster',
     'api/causes',
     'core/{maintain,nodes}/**/*',

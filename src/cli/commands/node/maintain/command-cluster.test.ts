@@ -43,7 +43,7 @@ test('two starts of one command share no file while both are running', () => {
   const { cluster, variables } = open('prod', prod, prod)
   const second = cluster.open(['patch'])
   expect(second.variables).not.toEqual(variables)
-  second[Symbol.dispose]()
+  second.close()
   expect(cluster.open(['patch']).variables).toEqual(second.variables)
 })
 

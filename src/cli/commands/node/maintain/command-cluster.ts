@@ -93,18 +93,18 @@ export class CommandCluster {
   }
 
   /**
-   * Returns the environment variables for one start of `command`, to be disposed of when that has ended. Each start has
+   * Returns the environment variables for one start of `command`, and a function to call when that has ended. Each start has
    * a file of its own, because `kubectl config use-context` writes to it, and must not redirect another command. Only
    * the next start of the same command line reuses the file.
    * @throws UserError if no file can be written, and kubectl would reach another cluster without one.
    */
-  open(command: readonly string[], node = ''): Disposable & { readonly variables: Record<string, string> } {
+  open(command: readonly string[], node = ''): { variables: Record<string, string>; close(): void } {
     let name = hash('sha256', JSON.stringify([node, command]))
     while (this.#inUse.has(name)) name = hash('sha256', name)
     const files = [...this.#write(name), ...this.#files]
     const own = files.length > 0 && { KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: this.context }
     this.#inUse.add(name)
-    return { variables: { ...this.#ofCaller, ...own }, [Symbol.dispose]: () => this.#inUse.delete(name) }
+    return { variables: { ...this.#ofCaller, ...own }, close: () => this.#inUse.delete(name) }
   }
 
   /** Removes the temporary files. */

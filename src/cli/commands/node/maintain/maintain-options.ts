@@ -1,9 +1,9 @@
 /** The options of `kobe node maintain`. */
 
+import { ASK_TIMEOUT, RUN_DEFAULTS } from '../../../../api/run-defaults.ts'
 import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
 import { DEFAULT_ROOM } from '../../../../api/v1alpha1/make-room.ts'
 import { DEFAULT_JOB_TIMEOUT } from '../../../../api/v1alpha1/managed-cluster.ts'
-import { ASK_TIMEOUT, RUN_DEFAULTS } from '../../../../core/maintain/run-defaults.ts'
 import type { OptionDefinition } from '../../../define-command.ts'
 import { INTENDED_CHANGE_OPTIONS, OVERRIDE_OPTIONS } from '../../../nodes/override-options.ts'
 import { budgetOptions, SELECTOR_OPTIONS } from '../../../nodes/rollout-options.ts'

@@ -91,7 +91,7 @@ function callerAt(terminal: Terminal): Omit<Caller, 'receivers'> {
     say: (kind, text) => printers[kind](text),
     async showPlan(choice, ...rest) {
       // A file that cannot be written must refuse the run before a node is drained.
-      if (request.command.length > 0) commandCluster.open(request.command)[Symbol.dispose]()
+      if (request.command.length > 0) commandCluster.open(request.command).close()
       request.requireRunnable?.(choice.plan)
       await showPlan(terminal, choice, ...rest)
       warnWithoutPlaceholder(terminal)

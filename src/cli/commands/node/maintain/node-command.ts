@@ -115,7 +115,8 @@ async function runWithOutput(
   try {
     for (const reader of readers) outputs.push(await openOutputPipe(reader))
     task.signal.throwIfAborted()
-    outcome = await supervise(task, cwd, outputs)
+    const { variables, close } = task.cluster.open(task.command, task.values?.node)
+    outcome = await supervise(task, { cwd, variables }, outputs).finally(close)
   } catch (error) {
     output.note(`kobe: the command for ${task.values?.node ?? 'a check'} cannot be run: ${errorMessage(error)}`)
   }
@@ -126,20 +127,19 @@ async function runWithOutput(
 
 async function supervise(
   { command, values, timeoutMs, signal, cluster }: NodeCommand,
-  cwd: string,
+  { cwd, variables }: { cwd: string; variables: Record<string, string> },
   outputs: readonly OutputPipe[],
 ): Promise<CommandOutcome> {
   const problem = values && valuesProblem(values, command)
   if (problem !== undefined) throw new Error(problem)
   const words = values ? withValues(command, values) : command
   const [program = '', ...args] = words.map((word) => word.replaceAll('{context}', () => cluster.context))
-  using kubeconfig = cluster.open(command, values?.node)
   // Without a terminal, ssh may ask for a password in a window. `SSH_ASKPASS_REQUIRE=never` prevents that, unless the
   // user's environment overrides it.
   const env = {
     SSH_ASKPASS_REQUIRE: 'never',
     ...processEnv(),
-    ...kubeconfig.variables,
+    ...variables,
     ...(values && variablesOf(values)),
   }
   const child = spawn(program, args, {

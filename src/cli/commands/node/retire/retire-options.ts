@@ -3,8 +3,8 @@
  * node that never returns, such as `--reboots`.
  */
 
+import { ASK_TIMEOUT, RUN_DEFAULTS } from '../../../../api/run-defaults.ts'
 import { DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
-import { ASK_TIMEOUT, RUN_DEFAULTS } from '../../../../core/maintain/run-defaults.ts'
 import type { OptionDefinition } from '../../../define-command.ts'
 import { MAINTAIN_OPTIONS } from '../maintain/maintain-options.ts'
 

@@ -1,11 +1,11 @@
 /** Implements `kobe node freeze`, `unfreeze` and `cancel` for the run of a cluster, with nothing but a kubeconfig. */
 
+import { RUN_DEFAULTS } from '../../../../api/run-defaults.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { describeOutcome } from '../../../../core/maintain/command-stage.ts'
 import { describeFreeze, freezesToLift, type RunRequest, withFreeze } from '../../../../core/maintain/requests.ts'
-import { RUN_DEFAULTS } from '../../../../core/maintain/run-defaults.ts'
 import {
   commandsLeftRunning,
   lifeOf,

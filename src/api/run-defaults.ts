@@ -1,4 +1,4 @@
-/** The defaults of a run's options. The help loads this file, so it imports nothing. */
+/** The defaults of the options of `kobe node maintain` and `kobe node retire`. */
 
 export const RUN_DEFAULTS = { commandTimeout: '1h', nodeTimeout: '30m', settleTime: '90s', reboots: false } as const
 
