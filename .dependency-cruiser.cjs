@@ -233,15 +233,18 @@ module.exports = {
       '^src/api/[^/]+$',
       TOP,
     ]),
+    only('wording', 'wording/ only turns answers of the HTTP API into words.', '^src/wording/', [
+      '^src/(client/operations|api/causes)\\.ts$',
+    ]),
     only('page', 'the web page knows only the HTTP API, through its generated types.', '^src/page/', [
-      '^src/(client/|api/(causes|remedy))',
+      '^src/(client/|wording/|api/(causes|remedy))',
     ]),
     only(
       'cli',
       'a command knows only the HTTP API, through client/, unless SERVING_COMMANDS lists it.',
       `^src/cli/(?!${SERVING_COMMANDS})`,
       [
-        `^src/(api|cli|client|diagnostics|migrations|operator/(start|tls)|${CONTAINER_ENGINE})/`,
+        `^src/(api|cli|client|wording|diagnostics|migrations|operator/(start|tls)|${CONTAINER_ENGINE})/`,
         `${EMBEDDED}(envtest|vkobe)/`,
         TOP,
       ],
@@ -268,12 +271,12 @@ module.exports = {
     neverReaches(
       'small-programs-load-no-schemas',
       'Schemas are slow to load.',
-      `^src/client/|${EMBEDDED}vkobe/syncer/`,
+      `^src/(client|wording)/|${EMBEDDED}vkobe/syncer/`,
       {
         path: SCHEMA_PACKAGES,
       },
     ),
-    neverReaches('page-runs-in-browsers', 'A browser has no built-ins of Node.js.', '^src/page/', {
+    neverReaches('page-runs-in-browsers', 'A browser has no built-ins of Node.js.', '^src/(page|wording)/', {
       path: '^(node:)?(crypto|fs|https?|net|os|path|tls)$',
     }),
   ],

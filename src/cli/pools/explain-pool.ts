@@ -3,6 +3,7 @@ import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import { someOf } from '../../base/some-of.ts'
 import type { Answer } from '../../client/api.ts'
+import { KobeError } from '../../client/errors.ts'
 import {
   describeCause,
   describeSize,
@@ -10,8 +11,7 @@ import {
   type PoolUsage,
   periodMs,
   usageFigures,
-} from '../../client/describe-usage.ts'
-import { KobeError } from '../../client/errors.ts'
+} from '../../wording/describe-usage.ts'
 import type { CommandContext } from '../define-command.ts'
 import { clockTime } from '../terminal/live/elapsed.ts'
 import type { Output } from '../terminal/output.ts'

@@ -2,8 +2,8 @@
 
 import { plural } from '../../base/plural.ts'
 import type { PoolView } from '../../client/api.ts'
-import type { Attention } from '../../client/describe-attention.ts'
-import { failureState, stalledCause } from '../../client/describe-revision.ts'
+import type { Attention } from '../../wording/describe-attention.ts'
+import { failureState, stalledCause } from '../../wording/describe-revision.ts'
 import type { Output, OutputFormat } from '../terminal/output.ts'
 
 const HEADER = ['POOL', 'PHASE', 'READY', 'LEASED', 'CREATING', 'RECYCLING', 'UNHEALTHY', 'QUARANTINED', 'QUEUE']

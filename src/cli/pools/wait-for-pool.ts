@@ -1,10 +1,10 @@
 /** Polls a pool once a second until it reaches a goal or stalls. */
 
 import type { KobeApi, PoolView } from '../../client/api.ts'
-import { stalledCause } from '../../client/describe-revision.ts'
 import { ignoreError } from '../../client/errors.ts'
 import { poll } from '../../client/poll.ts'
 import { stalledPoolError } from '../../client/wait-for-lease.ts'
+import { stalledCause } from '../../wording/describe-revision.ts'
 import type { CommandContext } from '../define-command.ts'
 import { describeTimeLeft } from '../terminal/progress.ts'
 import { usageError } from '../user-error.ts'

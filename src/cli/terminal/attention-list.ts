@@ -1,5 +1,5 @@
 /** Prints the problems that need a person's attention, at the top of `kobe status` and `kobe doctor`. */
-import { type Attention, describeObjects, mostUrgentFirst } from '../../client/describe-attention.ts'
+import { type Attention, describeObjects, mostUrgentFirst } from '../../wording/describe-attention.ts'
 import { clockTime, since } from './live/elapsed.ts'
 import type { Output } from './output.ts'
 

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { type Attention, describeObjects, mostUrgentFirst } from '../../client/describe-attention.ts'
+import { type Attention, describeObjects, mostUrgentFirst } from '../../wording/describe-attention.ts'
 import { Elapsed, List, Notice } from './layout.tsx'
 import { Prose, Sentence } from './prose.tsx'
 

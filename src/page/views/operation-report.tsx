@@ -13,8 +13,8 @@ import {
   type Span,
   spanLength,
   waitsOf,
-} from '../../client/describe-report.ts'
-import { STAGES } from '../../client/node-steps.ts'
+} from '../../wording/describe-report.ts'
+import { STAGES } from '../../wording/node-steps.ts'
 import { useOverview, usePolled } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Legend, TimeAxis } from '../parts/chart.tsx'

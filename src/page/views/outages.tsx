@@ -1,6 +1,6 @@
 /** Says which workloads an operation has taken down, now or earlier, or that it has taken none down. */
 import { shortDuration } from '../../base/short-duration.ts'
-import { outageText } from '../../client/describe-outages.ts'
+import { outageText } from '../../wording/describe-outages.ts'
 import type { Item } from '../live.ts'
 import { Elapsed, List, Notice } from '../parts/layout.tsx'
 import { Prose, Sentence } from '../parts/prose.tsx'

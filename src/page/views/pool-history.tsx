@@ -1,5 +1,5 @@
 /** Shows the revisions of a pool, newest first. */
-import { changesOf, describeJobs, remarksOn } from '../../client/describe-revision.ts'
+import { changesOf, describeJobs, remarksOn } from '../../wording/describe-revision.ts'
 import { type Item, usePolled } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Card, Loading, Notice } from '../parts/layout.tsx'

@@ -6,7 +6,7 @@ import {
   type PoolUsage,
   periodMs,
   usageFigures,
-} from '../../client/describe-usage.ts'
+} from '../../wording/describe-usage.ts'
 import { type Item, usePolled } from '../live.ts'
 import { Legend, TimeAxis } from '../parts/chart.tsx'
 import { Card, Loading, Notice, Remarks } from '../parts/layout.tsx'

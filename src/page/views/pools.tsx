@@ -1,6 +1,6 @@
 import { plural } from '../../base/plural.ts'
-import { failureState, stalledCause } from '../../client/describe-revision.ts'
-import { describeSize } from '../../client/describe-usage.ts'
+import { failureState, stalledCause } from '../../wording/describe-revision.ts'
+import { describeSize } from '../../wording/describe-usage.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
 import { AttentionList } from '../parts/attention.tsx'
 import { Badge } from '../parts/badge.tsx'

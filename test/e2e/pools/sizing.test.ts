@@ -1,7 +1,7 @@
 /** What a pool reports about a day of CI, and what its suggestions do when the same day is replayed with them. */
 import { expect, test } from 'vitest'
-import { describeCause, describeSuggestion, usageFigures } from '../../../src/client/describe-usage.ts'
 import { applyMergePatch } from '../../../src/embedded-kubernetes/control-plane/patch/merge-patch.ts'
+import { describeCause, describeSuggestion, usageFigures } from '../../../src/wording/describe-usage.ts'
 import { type CiDay, MATRIX_DAY, pipelines, replayDay, times } from '../../support/harness/ci-day.ts'
 import { say } from '../../support/say.ts'
 

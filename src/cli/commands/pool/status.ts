@@ -1,7 +1,7 @@
 /** Defines `kobe pool status` and `kobe pool history`. */
 
 import { shortDuration } from '../../../base/short-duration.ts'
-import { changesOf, describeJobs, remarksOn } from '../../../client/describe-revision.ts'
+import { changesOf, describeJobs, remarksOn } from '../../../wording/describe-revision.ts'
 import { defineCommand } from '../../define-command.ts'
 import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
 import { followOptions, printUpgrade, showUntilResult, UPGRADE_WAIT_OPTIONS } from './show-upgrade.ts'

@@ -6,7 +6,7 @@
 import { causeKey } from '../../../api/causes.ts'
 import { elapsed } from '../../../base/short-duration.ts'
 import { someOf } from '../../../base/some-of.ts'
-import { ACTIVITIES } from '../../../client/node-steps.ts'
+import { ACTIVITIES } from '../../../wording/node-steps.ts'
 import type { Tone } from './line.ts'
 import { BRIEF_MS, NodeTurn, type TurnWords } from './node-turn.ts'
 import type { OperationNodeView, OperationView } from './operation-view.ts'

@@ -2,7 +2,7 @@
 
 import { plural } from '../../../base/plural.ts'
 import { elapsed } from '../../../base/short-duration.ts'
-import { ACTIVITIES, describeStages, obstacleOf } from '../../../client/node-steps.ts'
+import { ACTIVITIES, describeStages, obstacleOf } from '../../../wording/node-steps.ts'
 import type { OperationNodeView, OperationView } from './operation-view.ts'
 import { isInFlight } from './operation-view.ts'
 

@@ -3,7 +3,7 @@
 import { withoutCodes } from '../../../api/causes.ts'
 import { elapsed } from '../../../base/short-duration.ts'
 import type { Answer } from '../../../client/api.ts'
-import { isBlocked } from '../../../client/node-steps.ts'
+import { isBlocked } from '../../../wording/node-steps.ts'
 
 type Operation = Answer<'getOperation'>
 

@@ -1,7 +1,7 @@
 /** Renders the current state of a node operation: its nodes, then its progress, and last whatever is blocking it. */
 
 import { printable } from '../../../base/control-characters.ts'
-import { outageText } from '../../../client/describe-outages.ts'
+import { outageText } from '../../../wording/describe-outages.ts'
 import { since } from './elapsed.ts'
 import { folded, type Line, piece, type Tone, wrapped } from './line.ts'
 import type { NodeTurn } from './node-turn.ts'

@@ -2,10 +2,10 @@
 
 import { withoutCodes } from '../../../api/causes.ts'
 import { resumeCommand } from '../../../api/remedy.ts'
-import { outageText } from '../../../client/describe-outages.ts'
-import { describeBasis } from '../../../client/describe-report.ts'
 import { KobeError } from '../../../client/errors.ts'
 import { followOperation, type OperationNote, type OperationView } from '../../../client/follow-operation.ts'
+import { outageText } from '../../../wording/describe-outages.ts'
+import { describeBasis } from '../../../wording/describe-report.ts'
 import type { CommandContext } from '../../define-command.ts'
 import { interruptCode } from '../../interrupt.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'

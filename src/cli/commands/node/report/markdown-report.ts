@@ -9,8 +9,8 @@ import {
   type Span,
   spanLength,
   waitsOf,
-} from '../../../../client/describe-report.ts'
-import { describeStages } from '../../../../client/node-steps.ts'
+} from '../../../../wording/describe-report.ts'
+import { describeStages } from '../../../../wording/node-steps.ts'
 import { plainMessage, progressText, shownPhase } from '../../../terminal/live/operation-view.ts'
 import type { RunReport } from './run-report.ts'
 import { SYSTEM_COLUMNS, systemRow } from './run-report.ts'

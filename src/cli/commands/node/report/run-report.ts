@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { OperationReport } from '../../../../client/describe-report.ts'
 import { parseJson, readUserFile } from '../../../../client/user-file.ts'
+import type { OperationReport } from '../../../../wording/describe-report.ts'
 import type { CommandContext } from '../../../define-command.ts'
 
 type Versions = Readonly<Record<string, string>>

@@ -2,7 +2,7 @@
 
 import { isRoutine } from '../api/causes.ts'
 import { elapsed } from '../base/short-duration.ts'
-import type { Answer } from './operations.ts'
+import type { Answer } from '../client/operations.ts'
 
 type Operation = Answer<'getOperation'>
 type Node = Operation['nodes'][number]

@@ -2,7 +2,7 @@
 
 import { DOWN, SERVICE_CHECK_FAILED } from '../api/causes.ts'
 import { someOf } from '../base/some-of.ts'
-import type { Answer } from './operations.ts'
+import type { Answer } from '../client/operations.ts'
 
 /**
  * Returns a sentence that says which workloads are down, or that none is. Returns undefined if that is unknown, or if

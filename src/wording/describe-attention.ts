@@ -1,5 +1,5 @@
 /** Sorts and describes the problems that need a person's attention, for both the CLI and the web page. */
-import type { Answer } from './operations.ts'
+import type { Answer } from '../client/operations.ts'
 
 export type Attention = NonNullable<Answer<'getStatus'>['attention']>[number]
 

@@ -1,6 +1,6 @@
 /** Describes the timeline of a node operation, for both the Markdown report and the web page. */
 import { elapsed } from '../base/short-duration.ts'
-import type { Answer } from './operations.ts'
+import type { Answer } from '../client/operations.ts'
 
 export type OperationReport = Answer<'getOperationReport'>
 

@@ -1,7 +1,7 @@
 /** Describes the usage of a pool in words, for both the CLI and the web page. */
 import { plural } from '../base/plural.ts'
 import { elapsed } from '../base/short-duration.ts'
-import type { Answer } from './operations.ts'
+import type { Answer } from '../client/operations.ts'
 
 export type PoolUsage = Answer<'getPoolUsage'>
 type Suggestion = PoolUsage['suggestions'][number]

@@ -1,5 +1,5 @@
 /** Describes a pool's revisions in words, for both the CLI and the web page. */
-import type { Answer } from './operations.ts'
+import type { Answer } from '../client/operations.ts'
 
 type Revision = Answer<'getPoolHistory'>[number]
 type Pool = Answer<'getPool'>
