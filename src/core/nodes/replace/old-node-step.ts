@@ -34,7 +34,7 @@ import { claimReplacements } from './claim-replacements.ts'
 import { belowSize, launchLimits, othersInGroup, supplyOf } from './new-machines.ts'
 
 export const REPLACEMENT: Course = {
-  fate: 'Replaced',
+  column: 'Replaced',
   memberOf: oldMemberOf,
   supply: supplyOf,
   claim: claimReplacements,

@@ -58,7 +58,7 @@ const shown = ({ profile }: RunFacts, next: NextStep): NextStep =>
 
 /** The user's command is run and watched as in `kobe node maintain`. */
 const RETIREMENT: Course = {
-  fate: 'Retired',
+  column: 'Retired',
   memberOf: (facts, entry) => (isRetired(facts, entry) ? undefined : facts.byName.get(entry.name)),
   before: [...RESTART.before, ...BEFORE_REMOVAL],
   commit: (facts, member, entry) => shown(facts, RESTART.commit(facts, member, entry)),

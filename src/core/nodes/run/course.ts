@@ -17,8 +17,8 @@ export type Stage = (facts: RunFacts, member: ClusterNode, entry: BatchNode) => 
 type StepOf<Result> = (facts: RunFacts, member: ClusterNode | undefined, entry: BatchNode) => Result
 
 export interface Course {
-  /** What becomes of the node. It selects a column of the table in `interruptions.ts`. */
-  readonly fate: 'Returns' | 'Retired' | 'Replaced' | 'ScaledDown'
+  /** The column of the table in `interruptions.ts` that says how the node's turn reacts to each event. */
+  readonly column: 'Returns' | 'Retired' | 'Replaced' | 'ScaledDown'
   /** Finds the node of an entry. By default, it is found by its name. */
   readonly memberOf?: (facts: RunFacts, entry: BatchNode) => ClusterNode | undefined
   /** The stages that can be undone. A node is in the first one that is not finished. */

@@ -1,4 +1,4 @@
-/** The table of events that interrupt a node's turn before its point of no return, and how each fate reacts to them. */
+/** The table of events that interrupt a node's turn before its point of no return, and how each course reacts to them. */
 
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -25,7 +25,7 @@ import { failStep, isEnding, type NextStep, type StepView, skipStep, withStep } 
 import { growingPool } from './beside-autoscalers.ts'
 import type { Course } from './course.ts'
 import { describeAbandoned, isAbandoned, isDrainAbandoned } from './drain-step.ts'
-import { couldOthersGo } from './queued-nodes.ts'
+import { couldOthersGo } from './drainable-nodes.ts'
 import type { Pass } from './store-batch.ts'
 import { subjectOfDoubt } from './suspicion.ts'
 import { freezesOf } from './wait.ts'
@@ -43,7 +43,7 @@ type Reaction = 'Ignore' | 'Pause' | 'Withdraw' | 'Postpone' | 'Defer' | 'Skip' 
 /** `views` are the next steps of all nodes of the batch, before any interruption. */
 type Situation = Pick<Pass, 'facts' | 'course' | 'views' | 'pause'>
 
-/** Returns what has happened. The reason of a problem is needed only where a fate fails or pauses. */
+/** Returns what has happened. The reason of a problem is needed only where a course fails or pauses. */
 type Detect = (situation: Situation, view: StepView) => Problem | string | false | undefined
 
 const row = (
@@ -51,10 +51,10 @@ const row = (
   ...[Returns, Retired, Replaced, ScaledDown]: [Reaction, Reaction, Reaction, Reaction]
 ) => ({
   detect,
-  reactions: { Returns, Retired, Replaced, ScaledDown } satisfies Record<Course['fate'], Reaction>,
+  reactions: { Returns, Retired, Replaced, ScaledDown } satisfies Record<Course['column'], Reaction>,
 })
 
-/** The first row that applies decides. The columns are the fates `Returns`, `Retired`, `Replaced` and `ScaledDown`. */
+/** The first row that applies decides. The columns are `Returns`, `Retired`, `Replaced` and `ScaledDown`. */
 const INTERRUPTIONS = [
   row(targetIsSuspect, 'Withdraw', 'Withdraw', 'Withdraw', 'Withdraw'),
   row(frozenBeforeDrain, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
@@ -83,7 +83,7 @@ const asProblem = (found: Problem | string): Problem =>
 export function interrupted(situation: Situation, view: StepView): StepView | undefined {
   if (!view.beforeStop) return undefined
   for (const { detect, reactions } of INTERRUPTIONS) {
-    const reaction = reactions[situation.course.fate]
+    const reaction = reactions[situation.course.column]
     // A node that fails or is skipped keeps its own cause. Beside a suspect node, it is not at fault.
     const applies = reaction !== 'Ignore' && reaction !== 'Pause' && (!isEnding(view) || detect === targetIsSuspect)
     const found = applies && detect(situation, view)
@@ -120,7 +120,7 @@ function react(
 }
 
 export const interruptingPauses = (situation: Situation): Problem[] =>
-  INTERRUPTIONS.filter(({ reactions }) => reactions[situation.course.fate] === 'Pause').flatMap(({ detect }) =>
+  INTERRUPTIONS.filter(({ reactions }) => reactions[situation.course.column] === 'Pause').flatMap(({ detect }) =>
     situation.views
       .flatMap((view) => detect(situation, view) || [])
       .slice(0, 1)
@@ -244,7 +244,7 @@ export function mustYield({ facts }: Pick<Situation, 'facts'>) {
 function anotherNodeFailed({ facts, course, views }: Situation) {
   const hasFailed = facts.lock.freeze ?? views.find(({ entry, change }) => entry.failed ?? change?.failed)
   const message =
-    course.fate === 'Replaced' ? 'its batch failed' : 'not taken down, because another node of its batch failed'
+    course.column === 'Replaced' ? 'its batch failed' : 'not taken down, because another node of its batch failed'
   return hasFailed && { reason: NodeReason.BatchFailed, message }
 }
 

@@ -19,7 +19,7 @@ import { setLock } from '../state/held-cluster.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note, type Step } from '../state/step.ts'
 import type { StepView } from '../state/step-view.ts'
-import { couldOthersGo } from './queued-nodes.ts'
+import { couldOthersGo } from './drainable-nodes.ts'
 
 type Verdict = NonNullable<OperationLock['failures']>[number]['verdict']
 

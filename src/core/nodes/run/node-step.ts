@@ -59,7 +59,7 @@ export const cordon: Stage = (facts, member, entry) =>
   member.node && (beforeCordon(facts, member) ?? markAndCordon(facts, entry, member.node))
 
 export const RESTART: Course = {
-  fate: 'Returns',
+  column: 'Returns',
   before: [
     // A node of the batch can be left out after the batch has started, for example if the user resumes the run on that very node.
     (_facts, { machine }) => machine?.command?.leftOut && skipStep(machine.command.leftOut.message),

@@ -34,10 +34,10 @@ import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../state/suspect.ts'
 import { describeClosedSpares } from './beside-autoscalers.ts'
+import { alsoBlocked } from './drainable-nodes.ts'
 import { formerSettings } from './former-settings.ts'
 import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
-import { alsoBlocked } from './queued-nodes.ts'
 import { describeRefusedWrites } from './refused-writes.ts'
 import {
   isChangeInDoubt,

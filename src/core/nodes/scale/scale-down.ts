@@ -86,7 +86,7 @@ export function planScaleDown(facts: RunFacts, scale: ScaleTarget, batch: Batch)
 }
 
 const scaleDownTo = (scale: ScaleTarget): Course => ({
-  fate: 'ScaledDown',
+  column: 'ScaledDown',
   together: true,
   memberOf: oldMemberOf,
   before: [cordon, drainStep, ...BEFORE_REMOVAL],

@@ -57,7 +57,7 @@ interface UpgradingNode extends NodeWithMachine {
 }
 
 const UPGRADE: Course = {
-  fate: 'Returns',
+  column: 'Returns',
   before: [cordon, drainStep],
   commit(facts, member) {
     const isUpgraded = (other: ClusterNode): boolean => other.type === 'control' && isAtVersion(other, versionOf(facts))
