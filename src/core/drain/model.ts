@@ -191,28 +191,29 @@ export interface PodMemory {
 /** The eviction attempts that a drain has made, by pod UID. */
 export type DrainMemory = ReadonlyMap<string, PodMemory>
 
-const BLOCK_CAUSES = {
-  Unmanaged: 'Unmanaged',
-  EmptyDir: 'EmptyDir',
-  DaemonSetUnknown: 'DaemonSetUnknown',
-  BudgetExhausted: 'BudgetExhausted',
-  SeveralBudgets: 'SeveralBudgets',
-  Forbidden: 'Forbidden',
-  WebhookDenied: 'WebhookDenied',
-  Throttled: 'Throttled',
-  ServerError: 'ServerError',
-  NoAnswer: 'NoAnswer',
-  Conflict: 'Conflict',
-  Terminating: 'Terminating',
-  LongGracePeriod: 'LongGracePeriod',
-  LongJob: 'LongJob',
-  DoNotDisrupt: 'DoNotDisrupt',
-  VolumeAttached: 'VolumeAttached',
-  SuccessorNotReady: 'SuccessorNotReady',
-  AwaitsSuccessor: 'AwaitsSuccessor',
-  NotTried: 'NotTried',
-} as const
-export type BlockCause = keyof typeof BLOCK_CAUSES
+/** The reasons why a drain has not finished, and whether each counts as blocked. A superseded operation gives up only a blocked drain. */
+export const IS_BLOCKING = {
+  Unmanaged: true,
+  EmptyDir: true,
+  DaemonSetUnknown: false,
+  BudgetExhausted: true,
+  SeveralBudgets: true,
+  Forbidden: false,
+  WebhookDenied: true,
+  Throttled: false,
+  ServerError: false,
+  NoAnswer: false,
+  Conflict: false,
+  Terminating: false,
+  LongGracePeriod: false,
+  LongJob: true,
+  DoNotDisrupt: true,
+  VolumeAttached: false,
+  SuccessorNotReady: true,
+  AwaitsSuccessor: true,
+  NotTried: false,
+}
+export type BlockCause = keyof typeof IS_BLOCKING
 
 /** One reason why a drain has not finished, with the pods that it applies to. */
 export interface Blocker {

@@ -4,7 +4,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { BlockCause } from '../../drain/model.ts'
+import { IS_BLOCKING } from '../../drain/model.ts'
 import { podName } from '../../drain/pod.ts'
 import { mustStay } from '../availability/blocking-pods.ts'
 import { keptProblem } from '../availability/index.ts'
@@ -30,20 +30,9 @@ import { fitsElsewhere } from './suspicion.ts'
  * every healthy drain.
  */
 const CANCEL_GRACE_MS = 30_000
-const BLOCKING: ReadonlySet<BlockCause> = new Set([
-  'BudgetExhausted',
-  'SeveralBudgets',
-  'WebhookDenied',
-  'LongJob',
-  'DoNotDisrupt',
-  'Unmanaged',
-  'EmptyDir',
-  'SuccessorNotReady',
-  'AwaitsSuccessor',
-])
 
 const isBlocked = (drain: DrainFacts | undefined): boolean =>
-  drain?.blockers?.some(({ cause }) => BLOCKING.has(cause)) ?? false
+  drain?.blockers?.some(({ cause }) => IS_BLOCKING[cause]) ?? false
 
 /** Whether a cancelled or superseded operation has stopped waiting for pods. */
 export const isAbandoned = (facts: RunFacts, node: string): boolean =>
