@@ -71,8 +71,8 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'controllers are not stored before the eviction',
       'cluster/plan-node-operation',
-      'withGuardedTargets, withRecords, protectData',
-      'withGuardedTargets, protectData',
+      '  withRecords,\n',
+      '',
       'nodes-unknown',
     ],
     [

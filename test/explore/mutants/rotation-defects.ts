@@ -102,8 +102,8 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
     name: 'the phase flaps during cleanup',
     breaks: 'L13',
     file: 'src/core/nodes/cluster/plan-node-operation.ts',
-    find: 'stayFrozen(facts, withForcedPods(facts, planGuarded(facts)))',
-    replace: 'withForcedPods(facts, planGuarded(facts))',
+    find: '  stayFrozen,\n',
+    replace: '',
     worlds: ['rotation-freeze'],
   },
   {

@@ -58,10 +58,7 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   const mine = lock !== undefined && lock.uid === observed.operation.metadata.uid
   const facts = mine ? withDeadNodesDrained(runFacts(observed, lock, now)) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
-  const step =
-    facts === undefined
-      ? planClaim(observed, now)
-      : withSettingsWarning(facts, stayFrozen(facts, withForcedPods(facts, planGuarded(facts))))
+  const step = facts === undefined ? planClaim(observed, now) : planGuarded(facts)
   return omitUndefined({
     actions: step.actions ?? [],
     notes: step.notes ?? [],
@@ -105,12 +102,35 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
   message: message ?? '',
 })
 
-/** Applies the safeguards that every planner needs before it evicts or terminates. */
-function planGuarded(facts: RunFacts): Step {
-  const guards = [withRefusedWrites, withRoom, withGuardedTargets, withRecords, protectData, withHooks]
-  const step = guards.reduce((planned, guard) => guard(facts, planned), withSuspects(facts, planHeld))
-  return withCancellation(facts.observed, withUncordonsNamed(facts, step))
-}
+/** The rules that every planner's step passes through, in this order. Each may rewrite or replace it, so a later one wins. */
+const WRAPPERS: readonly ((facts: RunFacts, step: Step) => Step)[] = [
+  // This looks for refusals of the planner's own writes, which the next ones may replace.
+  withRefusedWrites,
+  // Placeholders are written before the planner's cordon, but they yield to the guards and records below.
+  withRoom,
+  // A node is protected from autoscalers before its placeholders are deleted.
+  withGuardedTargets,
+  // The records are stored before any of the writes above, so that a crash cannot lose what an eviction has moved.
+  withRecords,
+  // No later wrapper adds a termination, so this sees all of them.
+  protectData,
+  // Hooks react to the status writes and releases that are left.
+  withHooks,
+  // This warns only of cordons that no wrapper above has postponed.
+  withUncordonsNamed,
+  // This applies only to a step without a phase, so it precedes `stayFrozen`.
+  withCancellation,
+  // This is the last to change the actions, so it records pods only for a drain that would really go ahead.
+  withForcedPods,
+  // This follows every wrapper that may set a phase.
+  stayFrozen,
+  // The warning is appended to the final message.
+  withSettingsWarning,
+]
+
+/** `withSuspects` precedes the list, because it decides whether the planner is asked at all. */
+const planGuarded = (facts: RunFacts): Step =>
+  WRAPPERS.reduce((step, wrap) => wrap(facts, step), withSuspects(facts, planHeld))
 
 function planHeld(facts: RunFacts): Step {
   const { outcome } = facts.lock

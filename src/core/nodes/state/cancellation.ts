@@ -28,7 +28,7 @@ export const isSuperseded = ({ cluster, operation: { spec } }: NodesObserved): b
   spec.supersededBy !== undefined && !spec.cancel && cluster.metadata.deletionTimestamp === undefined
 
 /** Prefixes the status message while a cancelled operation finishes its last nodes. */
-export function withCancellation(observed: NodesObserved, step: Step): Step {
+export function withCancellation({ observed }: { readonly observed: NodesObserved }, step: Step): Step {
   const isWindingDown = isCancelled(observed) && step.phase === undefined && step.nodes !== undefined
   return isWindingDown
     ? { ...step, message: `${cancellation(observed, 'and winding down').message}: ${step.message}` }
