@@ -255,12 +255,9 @@ function oneFailedChange(facts: RunFacts, candidates: readonly ClusterNode[]): r
   return first === undefined ? candidates : candidates.filter((member) => member === first || !repeats(member))
 }
 
-/**
- * Groups the candidates by zone in a command-line run, so that a batch fills up from the zone of its first node. Such a
- * run has no node groups with which the user could keep zones apart.
- */
+/** Groups the candidates by zone, so that a batch fills up from the zone of its first node. */
 function fewestZones(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
-  if (facts.profile.driver !== 'CommandLine') return candidates
+  if (!facts.profile.groupsByZone) return candidates
   const busy = new Set([...facts.entries.keys()].map((name) => facts.byName.get(name)?.zone))
   const busyFirst = candidates.toSorted((a, b) => Number(busy.has(b.zone)) - Number(busy.has(a.zone)))
   return [...Map.groupBy(busyFirst, (one) => `${rankOf(one)}/${one.zone}`).values()].flat()

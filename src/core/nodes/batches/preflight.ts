@@ -24,7 +24,6 @@ import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { missingData, named, type Problem, type TimedProblem } from '../state/problem.ts'
-import type { Profile } from '../state/profile.ts'
 import { hasNode, isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
 import { isSuspect } from '../state/suspect.ts'
 import { failingCheck, isRepeat, signalProblems } from './signals.ts'
@@ -130,13 +129,8 @@ export const unreadyHint = ({ spec, profile }: RunFacts, unready: readonly Clust
   spec.repair?.unreadyWorkers !== 'CountInGroup' &&
   profile.rollsGroups &&
   unready.every(({ type }) => type === 'worker')
-    ? UNREADY_HINTS[profile.driver]
+    ? ` (${profile.words.unreadyHint})`
     : ''
-
-const UNREADY_HINTS: Readonly<Record<Profile['driver'], string>> = {
-  Operator: ' (with repair.unreadyWorkers: CountInGroup, the other workers go on within maxUnavailable)',
-  CommandLine: ' (with --allow-unready-workers, the other workers go on within --max-unavailable)',
-}
 
 /** Returns the NotReady nodes that block the batch: all that are not workers, and this group's workers if they exceed its budget. */
 function beyondBudget(facts: RunFacts, going: readonly ClusterNode[], notReady: readonly ClusterNode[]): ClusterNode[] {

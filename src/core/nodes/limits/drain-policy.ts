@@ -23,7 +23,7 @@ export function drainPolicyOf(observed: Pick<NodesObserved, 'cluster' | 'operati
     gracePeriodSeconds,
     deleteEmptyDirData,
     force,
-    ...(profileOf(observed).driver === 'CommandLine' && { driver: 'maintain' }),
+    driver: profileOf(observed).words.remediesFor,
     onTimeout,
     longJobLabels: spec.drain.waitCompleted?.matchLabels,
   }

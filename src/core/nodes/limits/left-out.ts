@@ -165,7 +165,7 @@ const isVirtual = ({ labels = {}, taints = [] }: NodeFacts): boolean =>
 
 function cannotRestart(facts: RunFacts, { node }: ClusterNode): string | undefined {
   const { type } = facts.spec.provider
-  if (node === undefined || (type !== 'reboot' && facts.profile.driver !== 'CommandLine')) return undefined
+  if (node === undefined || (type !== 'reboot' && !facts.profile.skipsVirtualNodes)) return undefined
   if (isVirtual(node)) return 'it is a virtual node, which has no machine to restart'
   return type === 'reboot' ? whyNoJob(facts, node) : undefined
 }

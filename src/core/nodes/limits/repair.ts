@@ -120,7 +120,7 @@ export const hasDisrupted = ({ lock: { batches = 0, repairs = 0 } }: RunFacts): 
  * maintain` run did before it was resumed, because the resumed part may have no batch of its own.
  */
 export const hasDisruptedService = (facts: RunFacts): boolean =>
-  hasDisrupted(facts) || (facts.profile.driver === 'CommandLine' && Boolean(facts.lock.done))
+  hasDisrupted(facts) || (facts.profile.countsEarlierParts && Boolean(facts.lock.done))
 
 /** Returns true if the operation has only repaired dead nodes, or returns a group to its previous image or settings. */
 export function isUndoing(facts: RunFacts): boolean {

@@ -25,7 +25,7 @@ export function rivalOperation(observed: NodesObserved): Problem | undefined {
   const { cluster, duplicates = [], foreignMark } = observed
   const busy = (message: string): Problem => ({
     reason: NodeReason.ClusterBusy,
-    message: profileOf(observed).driver === 'CommandLine' ? message : `this cluster is registered twice: ${message}`,
+    message: profileOf(observed).words.rivalPrefix + message,
   })
   const rival = duplicates.find((other) => claimedBefore(other, cluster))
   if (rival !== undefined)

@@ -79,7 +79,7 @@ export const isSetAside = (facts: RunFacts, member: ClusterNode): boolean =>
  */
 export const writtenOffNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
   const isOut = ({ node }: ClusterNode): boolean => node !== undefined && (!node.ready || node.cordon !== 'none')
-  const members = facts.profile.driver === 'CommandLine' ? facts.observed.members : []
+  const { members } = facts.observed
   return new Set(members.filter((member) => isOut(member) && isAccepted(facts, member)).map(({ name }) => name))
 })
 

@@ -12,7 +12,6 @@ import { belongsToNode, podName } from '../../drain/pod.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
 import type { ClusterNode } from '../model.ts'
 import { isDue } from '../state/command.ts'
-import type { Profile } from '../state/profile.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
 export const isUnreachable = ({ node }: ClusterNode): boolean =>
@@ -61,12 +60,6 @@ export function describeUnconfirmedPods(facts: RunFacts, member: ClusterNode): s
     : `${member.name} ${describeState(member)}, so Kobe goes on although ${someOf(pods)} may still run there`
 }
 
-/** A command line refuses a new run while the failed one is unfinished, and its command may not reach a machine that is off. */
-const WAYS_ON: Readonly<Record<Profile['driver'], string>> = {
-  Operator: 'name it with --node in a new run',
-  CommandLine: 'delete its Node and resume',
-}
-
 /**
  * Returns why a drain does not end if its node is down, or undefined if it is up. This replaces the drain's own message,
  * which would blame the budgets that the node's unready pods use up.
@@ -75,7 +68,7 @@ export function describeIfDown(facts: RunFacts, member: ClusterNode): string | u
   if (member.node?.ready !== false) return undefined
   const way = facts.profile.changesVersion
     ? 'bring it back'
-    : `bring it back, or once its machine is off, ${WAYS_ON[facts.profile.driver]}`
+    : `bring it back, or once its machine is off, ${facts.profile.words.withoutDeadNode}`
   const pods = someOf(podsLeftOn(facts, member))
   return `${member.name} ${describeState(member)}, which holds the drain${pods && ` of ${pods}`}: ${way}`
 }

@@ -20,12 +20,12 @@ const needsRestart = (facts: RunFacts, member: ClusterNode): boolean =>
 
 /**
  * Returns true if a node that an earlier change has probably broken should be changed again. An automatic operation
- * does that only once somebody has resumed it. In `kobe node maintain`, the provider decides which nodes are due instead.
+ * does that only once somebody has resumed it.
  */
 const isDueAgain = (facts: RunFacts, member: ClusterNode): boolean =>
   isSuspect(member) &&
   (!isAutomatic(facts.observed.operation) || facts.lock.resumes !== undefined) &&
-  facts.profile.driver !== 'CommandLine'
+  facts.profile.retakesSuspects
 
 /**
  * Returns true if a rotation replaces this node because it is dead, even if it is up to date. It replaces a dead worker

@@ -174,7 +174,7 @@ function countsOf(facts: RunFacts): OperationCounts {
   const done =
     Math.max(0, (facts.lock.done ?? 0) - countUnreplaced(facts)) -
     fallen -
-    blamed.filter((name) => facts.profile.driver === 'CommandLine' || facts.lock.changed?.includes(name)).length
+    blamed.filter((name) => facts.profile.countsEarlierParts || facts.lock.changed?.includes(name)).length
   const outOfDate = waiting + open.length
   return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,

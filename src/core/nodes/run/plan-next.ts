@@ -182,10 +182,9 @@ function awaitRestartAnswers({ lock, now }: RunFacts, { leftOut }: Work): Step |
 
 function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.lock
-  if (facts.profile.driver === 'CommandLine')
-    return `${plural(done, 'node')} ${facts.profile.words.done}${leftOut > 0 ? `, ${leftOut} left out` : ''}`
-  if (facts.profile.recordsRestarts && leftOut > 0) return `${plural(done, 'node')} restarted, ${leftOut} left out`
-  if (done > 0 || leftOut > 0 || gone !== undefined) return `${plural(done, 'node')} ${facts.profile.words.done}`
+  const count = `${plural(done, 'node')} ${facts.profile.words.done}`
+  if (facts.profile.recordsRestarts && leftOut > 0) return `${count}, ${leftOut} left out`
+  if (facts.profile.onlyCountsNodes || done > 0 || leftOut > 0 || gone !== undefined) return count
   if (facts.profile.recordsRestarts) return 'no node needed a restart'
   const selected = facts.observed.members.filter((member) => isSelected(facts.observed, member))
   return describeUnreported(selected, facts.lock.wanted ?? []) ?? 'every node was up to date'

@@ -180,9 +180,8 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
       isDeleted(facts) || hasUnclearSurge(facts) ? 'left to you' : 'left for the next rotation',
       facts.profile.launchesMachines ? describeLedger(facts.observed) : [],
     ),
-    // A command-line run omits its cordoned nodes here, because it lists them itself, with the outcome of their commands.
     ...list('Needs attention', [
-      ...(facts.profile.driver === 'CommandLine' ? [] : leftBehind(facts)),
+      ...(facts.profile.onlyCountsNodes ? [] : leftBehind(facts)),
       ...excludedNodes(facts),
       ...describeClosedFailures(facts),
       ...(outcome.phase === 'Cancelled' ? describeUnsoundNodes(facts) : []),

@@ -4,6 +4,7 @@
  * until it has a row.
  */
 
+import type { Driver } from '../../../api/causes.ts'
 import type { NodesObserved } from '../model.ts'
 import { type Way, wayOf } from './way.ts'
 
@@ -12,8 +13,6 @@ type Fate = 'Returns' | 'Replaced' | 'Removed'
 
 export interface Profile {
   readonly fate: Fate
-  /** A command-line run has no ManagedCluster of the user's, and reports its nodes itself. */
-  readonly driver: 'Operator' | 'CommandLine'
   /** Who ends the machine of a node that does not return. After the provider has done so, Kobe also deletes the Node. */
   readonly endedBy: 'Provider' | 'Command' | 'Nobody'
   /** Whether Kobe obtains the replacements from its provider, and tracks them in the ledger (`ledger.ts`). */
@@ -37,13 +36,64 @@ export interface Profile {
   readonly budgetsMayOpen: boolean
   /** Whether a node may begin while others are in progress (`batches/window.ts`). */
   readonly slides: boolean
-  /** The words of messages: what has happened to a finished node, and what a node is called that must take the pods. */
-  readonly words: { readonly done: string; readonly target: string }
+  /** Whether a batch fills up from one zone, because the user has no node groups with which to keep zones apart. */
+  readonly groupsByZone: boolean
+  /** Whether a suspect node is due again. Otherwise the provider decides which nodes are due. */
+  readonly retakesSuspects: boolean
+  /** Whether virtual nodes are left out under every provider, and not only under `reboot`. */
+  readonly skipsVirtualNodes: boolean
+  /** Whether the time of the user's commands is added to a node's deadline. */
+  readonly excusesCommandTime: boolean
+  /** Whether `lock.done` includes the nodes from before a resume, which another operation has changed. */
+  readonly countsEarlierParts: boolean
+  /** Whether the result only counts the nodes, because the caller lists them with the outcomes of their commands. */
+  readonly onlyCountsNodes: boolean
+  readonly words: Words
+}
+
+interface Words {
+  /** What has happened to a finished node. */
+  readonly done: string
+  /** What a node is called that must take the pods. */
+  readonly target: string
+  /** Whether remedies name the fields of a ManagedCluster or command-line options. */
+  readonly remediesFor: Driver
+  /** What precedes the message that another operation is at work on the same nodes. */
+  readonly rivalPrefix: string
+  /** How to go on without an unreachable node whose machine is off. */
+  readonly withoutDeadNode: string
+  /** The setting with which the operation goes on beside NotReady workers. */
+  readonly unreadyHint: string
+  /** Since when workloads have been short of pods. */
+  readonly damagedSince: string
+  /** How to accept that damage, unless the advice depends on the operation that has caused it. */
+  readonly acceptDamage?: string
+}
+
+const OPERATOR_WORDS: Words = {
+  done: 'updated',
+  target: 'changed node',
+  remediesFor: 'operator',
+  rivalPrefix: 'this cluster is registered twice: ',
+  withoutDeadNode: 'name it with --node in a new run',
+  unreadyHint: 'with repair.unreadyWorkers: CountInGroup, the other workers go on within maxUnavailable',
+  damagedSince: 'an earlier operation',
+}
+
+const RUN_WORDS: Words = {
+  done: 'maintained',
+  target: 'changed node',
+  remediesFor: 'maintain',
+  rivalPrefix: '',
+  // A new run is refused while the failed one is unfinished, and its command may not reach a machine that is off.
+  withoutDeadNode: 'delete its Node and resume',
+  unreadyHint: 'with --allow-unready-workers, the other workers go on within --max-unavailable',
+  damagedSince: 'the run last stopped',
+  acceptDamage: 'go on with --accept-damage',
 }
 
 const UPDATE: Profile = {
   fate: 'Returns',
-  driver: 'Operator',
   endedBy: 'Nobody',
   launchesMachines: false,
   freezes: false,
@@ -54,14 +104,25 @@ const UPDATE: Profile = {
   drainsPlainly: false,
   budgetsMayOpen: true,
   slides: true,
-  words: { done: 'updated', target: 'changed node' },
+  groupsByZone: false,
+  retakesSuspects: true,
+  skipsVirtualNodes: false,
+  excusesCommandTime: false,
+  countsEarlierParts: false,
+  onlyCountsNodes: false,
+  words: OPERATOR_WORDS,
 }
 
 const MAINTAIN: Profile = {
   ...UPDATE,
-  driver: 'CommandLine',
   recordsRestarts: true,
-  words: { done: 'maintained', target: 'changed node' },
+  groupsByZone: true,
+  retakesSuspects: false,
+  skipsVirtualNodes: true,
+  excusesCommandTime: true,
+  countsEarlierParts: true,
+  onlyCountsNodes: true,
+  words: RUN_WORDS,
 }
 
 const DRILL: Profile = { ...MAINTAIN, budgetsMayOpen: false, slides: false }
@@ -72,12 +133,12 @@ const RETIRE: Profile = {
   endedBy: 'Command',
   leavesNoPod: true,
   budgetsMayOpen: false,
-  words: { done: 'retired', target: 'staying node' },
+  words: { ...RUN_WORDS, done: 'retired', target: 'staying node' },
 }
 
 const PROFILES: Readonly<Record<Way, Profile>> = {
   Update: UPDATE,
-  Restart: { ...UPDATE, recordsRestarts: true, words: { done: 'restarted', target: 'changed node' } },
+  Restart: { ...UPDATE, recordsRestarts: true, words: { ...OPERATOR_WORDS, done: 'restarted' } },
   Upgrade: { ...UPDATE, rollsGroups: false, changesVersion: true, slides: false },
   Rotate: {
     ...UPDATE,
@@ -86,7 +147,7 @@ const PROFILES: Readonly<Record<Way, Profile>> = {
     launchesMachines: true,
     freezes: true,
     budgetsMayOpen: false,
-    words: { done: 'replaced', target: 'new node' },
+    words: { ...OPERATOR_WORDS, done: 'replaced', target: 'new node' },
   },
   Scale: {
     ...UPDATE,
@@ -94,7 +155,7 @@ const PROFILES: Readonly<Record<Way, Profile>> = {
     endedBy: 'Provider',
     rollsGroups: false,
     slides: false,
-    words: { done: 'removed', target: 'staying node' },
+    words: { ...OPERATOR_WORDS, done: 'removed', target: 'staying node' },
   },
   Power: { ...UPDATE, rollsGroups: false },
   Maintain: MAINTAIN,
@@ -102,7 +163,7 @@ const PROFILES: Readonly<Record<Way, Profile>> = {
   PlainDrill: { ...DRILL, drainsPlainly: true },
   Empty: { ...RETIRE, endedBy: 'Nobody' },
   Retire: RETIRE,
-  RetireAndReplace: { ...RETIRE, fate: 'Replaced', words: { done: 'retired', target: 'new node' } },
+  RetireAndReplace: { ...RETIRE, fate: 'Replaced', words: { ...RETIRE.words, target: 'new node' } },
 }
 
 export const profileOf = (observed: Pick<NodesObserved, 'operation' | 'capabilities'>): Profile =>

@@ -232,7 +232,7 @@ export function deadlineOf(facts: RunFacts, node = facts.batch?.nodes.find(isOfS
     surge && (entry?.suppliedAt ?? drainStartedAt) === undefined
       ? undefined
       : facts.observed.operation.spec.drainTimeout
-  const commandMs = facts.profile.driver === 'CommandLine' ? commandTimeMs(facts.observed, start, facts.now) : 0
+  const commandMs = facts.profile.excusesCommandTime ? commandTimeMs(facts.observed, start, facts.now) : 0
   // A trial that stays undecided is given up after `nodeTimeout`, and the batch then still needs time to finish.
   const trialMs = Math.min(facts.now - momentOf(facts.lock.trialSince, facts.now), nodeTimeoutMs(facts))
   const daemonsMs = Math.max(0, ...(facts.batch?.nodes ?? []).map((entry) => daemonStopMs(entry, facts.now)))

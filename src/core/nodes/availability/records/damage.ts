@@ -172,10 +172,8 @@ export function staysThroughRollback(facts: RunFacts, pod: TrimmedPod): boolean 
 function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefined {
   const remaining = damage.flatMap((one) => describeDamage(facts, one) ?? [])
   if (remaining.length === 0) return undefined
-  const isRun = facts.profile.driver === 'CommandLine'
-  const cause = isRun ? 'the run last stopped' : 'an earlier operation'
-  const accept = isRun ? 'go on with --accept-damage' : howToAccept(damage)
-  const message = `since ${cause}, ${someOf(remaining)}: repair it, or ${accept}`
+  const { damagedSince, acceptDamage = howToAccept(damage) } = facts.profile.words
+  const message = `since ${damagedSince}, ${someOf(remaining)}: repair it, or ${acceptDamage}`
   return { reason: NodeReason.DamageRemains, message }
 }
 
