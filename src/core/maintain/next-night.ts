@@ -6,6 +6,7 @@
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { RolloutPlan } from '../nodes/state/cluster-insight.ts'
 import { failuresOf, withFailures } from './failures.ts'
+import { afterRun } from './lifetimes.ts'
 import { type CommandRecord, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
 
 export const plannedNodes = ({ batches }: RolloutPlan): string[] =>
@@ -31,21 +32,16 @@ export function stuckNodes(record: RunRecord, plan: RolloutPlan): ReadonlySet<st
  * proves its change anew.
  */
 export function startedAnew(record: RunRecord, start: Pick<RunRecord, 'id' | 'startedAt' | 'options'>): RunRecord {
-  const { selection, systems, cluster, operation, lastBatch, resumes } = record
   // A digest is salted with the ID of its run, so it would never match again.
   const commands = [...record.commands].flatMap(([name, { digest: _spent, ...command }]): [string, CommandRecord][] =>
     isFinished(command) || isWrittenOff(command) ? [] : [[name, command]],
   )
   const next = omitUndefined<RunRecord>({
+    ...afterRun(record),
     ...start,
-    selection,
     parts: [],
-    systems,
     commands: new Map(commands),
-    cluster,
-    operation: operation?.finishedAt === undefined ? operation : undefined,
-    lastBatch,
-    resumes,
+    operation: record.operation?.finishedAt === undefined ? record.operation : undefined,
   })
   return withFailures(next, failuresOf(record))
 }

@@ -11,6 +11,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { after } from '../nodes/state/lifetimes.ts'
 import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
 import { failuresOf, withFailures, withNextTurns } from './failures.ts'
+import { afterPart } from './lifetimes.ts'
 import { currentBootId, isChosen, isRecreated, isSubjectOf, nodesByName, suspectsOfRun } from './node-changes.ts'
 import {
   type CommandRecord,
@@ -104,10 +105,9 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
     .filter(({ metadata }) => asked.assumeDone.includes(metadata.name))
     .map((node) => [node.metadata.name, assumedEmpty(node, now)] as const)
   const next = {
-    ...withFailures(record, failuresOf(record)),
+    ...withFailures(afterPart(record), failuresOf(record)),
     options,
     commands: new Map([...commands, ...switchedOff]),
-    boots: undefined,
     resumes,
     earlierGaps: earlierGaps(record),
   }

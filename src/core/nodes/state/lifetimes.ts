@@ -13,6 +13,14 @@ import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status
  */
 type Lifetime = 'Wait' | 'Failure' | 'Proof' | 'Targets' | 'Attempt' | 'Operation' | 'Run'
 
+/** Returns the function that gives fields of a `T` their rows in a table of lifetimes. */
+export const lastingIn =
+  <T>() =>
+  <L extends string, Field extends keyof T>(lifetime: L, ...fields: Field[]) =>
+    Object.fromEntries(fields.map((field) => [field, lifetime])) as Record<Field, L>
+
+const lasting = lastingIn<OperationLock>()
+
 const LIFETIMES = {
   ...lasting('Wait', 'holdSince', 'recoveryWaitSince'),
   ...lasting('Failure', 'outcome', 'freeze'),
@@ -27,10 +35,6 @@ const LIFETIMES = {
   ...lasting('Operation', 'finished', 'turns'),
   ...lasting('Run', 'daemons', 'workloads', 'evicted'),
 } satisfies Record<keyof OperationLock, Lifetime>
-
-function lasting<L extends Lifetime, Field extends keyof OperationLock>(lifetime: L, ...fields: Field[]) {
-  return Object.fromEntries(fields.map((field) => [field, lifetime])) as Record<Field, L>
-}
 
 type FieldsOf<L> = {
   [Field in keyof OperationLock]-?: (typeof LIFETIMES)[Field] extends L ? Field : never
