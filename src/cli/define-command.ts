@@ -7,6 +7,7 @@ import { formatDuration, parseDuration } from '../api/duration.ts'
 import type { KobeApi } from '../client/api.ts'
 import type { Environment } from '../config.ts'
 import type { OptionValues } from './generated/option-values.ts'
+import type { Section } from './help/option-groups.ts'
 import type { EndingSignal } from './interrupt.ts'
 import type { Output, OutputFormat, Sink } from './terminal/output.ts'
 import { usageError } from './user-error.ts'
@@ -81,6 +82,7 @@ export interface OptionDefinition {
   readonly once?: boolean
   readonly choices?: readonly string[]
   readonly complete?: ValueKind
+  readonly section?: Section
 }
 
 /** The name of an option in camel case, such as `waitTimeout`. After you add an option, `npm run fix` adds its name. */

@@ -1,18 +1,15 @@
 /**
- * Divides a long list of options into sections for `--help`. An option is in the same section in every command, and
- * options without a section come first.
+ * Divides a long list of options into sections for `--help`. An option that does not name its section is in the one
+ * whose pattern matches its name. Options without a section come first.
  */
 
-import type { OptionDefinition } from '../define-command.ts'
-
-const GROUPS: Readonly<Record<string, RegExp>> = {
+const GROUPS = {
   'Clusters on this machine': /^(local|pool-file|no-pool|containers|kubernetes|nodes|strict|simulate-nodes|demo)$/,
   'Checks of simulated pods': /^(assume-present|assume-ready|declared-only|fail-on-references)$/,
   'The lease': /^(ttl|name|from|from-file|fresh|metadata|ensure|keepalive|idle-timeout)$/,
-  'Which nodes': /^(group|node|zone|label|older-than|skip|only-if|if-.*)$/,
-  Pace: /^(max-unavailable|max-surge|cordon-all-old|settle-.*|soak|until|load-balancer-delay|(ask|command|node|drain)-timeout)$/,
-  'After a failure':
-    /^(resume|max-failed|retry|assume-done|abort|restart-id|no-reboots|no-recreates|keep-on-failure|report-dir|diagnostics)$/,
+  'Which nodes': /^(group|node|zone|label|older-than|if-.*)$/,
+  Pace: /^(max-unavailable|max-surge|cordon-all-old|drain-timeout)$/,
+  'After a failure': /^(resume|restart-id|keep-on-failure|report-dir|diagnostics)$/,
   'Setting a safety rule aside':
     /^(force|force-drain-after|accept-damage|ignore-locks|discard-volume|allow-.*|skip-.*)$/,
   Waiting: /^(no-wait|timeout|wait-.*|exit-on-freeze|fail-on-left-out)$/,
@@ -23,10 +20,15 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
 const MAX_UNGROUPED = 8
 const OTHERS = 'Options'
 
-export function groupOptions(options: readonly OptionDefinition[]): [title: string, options: OptionDefinition[]][] {
-  const titleOf = ({ flags }: OptionDefinition): string => {
+export type Section = keyof typeof GROUPS | typeof OTHERS
+
+export function groupOptions<Option extends { flags: string; section?: Section }>(
+  options: readonly Option[],
+): [title: string, options: Option[]][] {
+  const titleOf = ({ flags, section }: Option): string => {
+    if (options.length <= MAX_UNGROUPED) return OTHERS
     const name = /--(\S+)/.exec(flags)?.[1] ?? ''
-    return (options.length > MAX_UNGROUPED && Object.keys(GROUPS).find((title) => GROUPS[title]?.test(name))) || OTHERS
+    return section ?? Object.entries(GROUPS).find(([, pattern]) => pattern.test(name))?.[0] ?? OTHERS
   }
   return [OTHERS, ...Object.keys(GROUPS)].map((title) => [title, options.filter((option) => titleOf(option) === title)])
 }

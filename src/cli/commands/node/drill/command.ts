@@ -5,7 +5,7 @@
 
 import { defineCommand } from '../../../define-command.ts'
 import { KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
-import { MAINTAIN_OPTIONS } from '../maintain/maintain-options.ts'
+import { optionsOf } from '../maintain/maintain-options.ts'
 
 export const powerCommand = defineCommand({
   details: [
@@ -47,7 +47,12 @@ export const drillCommand = defineCommand({
     { flags: '--url <url>', description: 'address of a Service to call; may be repeated', repeatable: true },
     { flags: '--header <header>', description: "send this 'Name: value'; may be repeated", repeatable: true },
     { flags: '-n, --namespace <name>', description: 'namespace of a Service whose URL names none', default: 'default' },
-    { flags: '--max-failed <count>', description: 'failed requests to allow for each URL', default: '0' },
+    {
+      flags: '--max-failed <count>',
+      description: 'failed requests to allow for each URL',
+      default: '0',
+      section: 'After a failure',
+    },
     { flags: '--careful', description: 'wait for Ready replacements, as `kobe node maintain` does' },
     {
       flags: '--endpoint-delay <duration>',
@@ -58,8 +63,9 @@ export const drillCommand = defineCommand({
       flags: '--node-timeout <duration>',
       description: 'time for a worker to be drained and to come back',
       default: '5m',
+      section: 'Pace',
     },
-    ...MAINTAIN_OPTIONS.filter(({ flags }) =>
+    ...optionsOf('maintain').filter(({ flags }) =>
       /^--(drain-timeout|force|allow-no-room|allow-pending-pods|discard-volume)\b/.test(flags),
     ),
     ...KUBECONFIG_OPTIONS,

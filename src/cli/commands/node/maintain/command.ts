@@ -1,6 +1,6 @@
 import { defineCommand } from '../../../define-command.ts'
 import { KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
-import { MAINTAIN_OPTIONS } from './maintain-options.ts'
+import { optionsOf } from './maintain-options.ts'
 
 export const maintainCommand = defineCommand({
   details: [
@@ -21,7 +21,7 @@ export const maintainCommand = defineCommand({
   ],
   offline: true,
   args: [{ name: 'command', description: 'program and arguments to run for each node', required: false, rest: true }],
-  options: [...KUBECONFIG_OPTIONS, ...MAINTAIN_OPTIONS],
+  options: [...KUBECONFIG_OPTIONS, ...optionsOf('maintain')],
   async run(context, input) {
     // The import is lazy because the module pulls in the controllers, which most commands do not need.
     const { maintain } = await import('./maintain.ts')

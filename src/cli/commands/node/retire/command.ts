@@ -1,6 +1,6 @@
 import { defineCommand } from '../../../define-command.ts'
 import { KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
-import { RETIRE_OPTIONS } from './retire-options.ts'
+import { optionsOf } from '../maintain/maintain-options.ts'
 
 export const retireCommand = defineCommand({
   details: [
@@ -22,7 +22,7 @@ export const retireCommand = defineCommand({
   args: [
     { name: 'command', description: 'program and arguments to run for each emptied node', required: false, rest: true },
   ],
-  options: [...KUBECONFIG_OPTIONS, ...RETIRE_OPTIONS],
+  options: [...KUBECONFIG_OPTIONS, ...optionsOf('retire')],
   async run(context, input) {
     // The import is lazy because the module pulls in the controllers, which most commands do not need.
     const { retire } = await import('../maintain/maintain.ts')
