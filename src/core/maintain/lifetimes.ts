@@ -13,9 +13,9 @@ type Lifetime = 'Part' | 'Run' | 'Schedule'
 const lasting = lastingIn<RunRecord>()
 
 const LIFETIMES = {
-  ...lasting('Part', 'boots'),
+  ...lasting('Part', 'boots', 'acknowledged'),
   ...lasting('Run', 'id', 'startedAt', 'options', 'nodes', 'outdated', 'retaken', 'seen', 'seenAtStart'),
-  ...lasting('Run', 'packedTimeline', 'earlierGaps', 'parts', 'acknowledged', 'provenParts'),
+  ...lasting('Run', 'packedTimeline', 'earlierGaps', 'parts', 'provenParts'),
   ...lasting('Schedule', 'selection', 'commands', 'failures', 'systems'),
   ...lasting('Schedule', 'cluster', 'operation', 'lastBatch', 'resumes'),
 } satisfies Record<keyof RunRecord, Lifetime>
