@@ -8,9 +8,16 @@ import { ignoreError } from '../../client/errors.ts'
 import { poll } from '../../client/poll.ts'
 import { countDown } from '../../client/retry.ts'
 import { requireKubeconfigRight } from '../../client/wait-for-lease.ts'
-import type { CommandContext } from '../define-command.ts'
+import type { ArgumentDefinition, CommandContext } from '../define-command.ts'
 import { choose } from '../terminal/choose.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
+
+export const LEASE_ARGUMENT: ArgumentDefinition = {
+  name: 'lease',
+  description: 'lease id, alias or pool (default: your only active lease)',
+  required: false,
+  complete: 'lease',
+}
 
 const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'Bound'])
 

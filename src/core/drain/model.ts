@@ -144,31 +144,29 @@ export interface EvictionHistory {
 }
 
 /** The responses to a request to evict or delete one pod. */
-export const ANSWERS = {
+export type Answer =
   /** 200 or 201: the pod will terminate. */
-  Accepted: 'Accepted',
+  | 'Accepted'
   /** 404: the pod is gone. */
-  Gone: 'Gone',
+  | 'Gone'
   /** 409 on the UID: the pod was replaced by one with the same name. */
-  OtherPod: 'OtherPod',
+  | 'OtherPod'
   /** Any other 409: a concurrent write. */
-  Conflict: 'Conflict',
+  | 'Conflict'
   /** 429 from a budget, which allows no disruption now or has a stale status. */
-  Budget: 'Budget',
+  | 'Budget'
   /** 429 that no PodDisruptionBudget caused: the API server is throttling requests. */
-  Throttled: 'Throttled',
+  | 'Throttled'
   /** 403 because the namespace is terminating. The pod is deleted with it. */
-  NamespaceTerminating: 'NamespaceTerminating',
+  | 'NamespaceTerminating'
   /** 401, or 403 because a permission is missing. */
-  Forbidden: 'Forbidden',
+  | 'Forbidden'
   /** An admission webhook or policy denied the request. A webhook's owner may move the pod itself. */
-  Denied: 'Denied',
+  | 'Denied'
   /** The request timed out or its connection failed. It may still have been carried out. */
-  NoAnswer: 'NoAnswer',
+  | 'NoAnswer'
   /** 5xx. The error may be temporary, except for the 500 that the server returns when more than one PodDisruptionBudget covers the pod. */
-  ServerError: 'ServerError',
-} as const
-export type Answer = keyof typeof ANSWERS
+  | 'ServerError'
 
 export interface EvictionAnswer {
   readonly answer: Answer

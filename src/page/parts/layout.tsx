@@ -19,45 +19,38 @@ interface ViewProps extends Parent {
   readonly tools?: ComponentChildren
 }
 
-export function View({ title, badges, about, tools, children }: ViewProps) {
+const Heading = ({ badges, about, tools, children }: Omit<ViewProps, 'title'>) => (
+  <div class="heading">
+    <div>
+      <div class="titled">
+        {children}
+        {badges}
+      </div>
+      {about && <p class="muted">{about}</p>}
+    </div>
+    <div class="tools">{tools}</div>
+  </div>
+)
+
+export function View({ title, children, ...heading }: ViewProps) {
   useEffect(() => {
     document.title = `${title} · Kobe`
   }, [title])
   return (
     <>
-      <div class="heading">
-        <div>
-          <div class="titled">
-            <h1>{title}</h1>
-            {badges}
-          </div>
-          {about && <p class="muted">{about}</p>}
-        </div>
-        <div class="tools">{tools}</div>
-      </div>
+      <Heading {...heading}>
+        <h1>{title}</h1>
+      </Heading>
       {children}
     </>
   )
 }
 
-export const Card = ({
-  title,
-  badges,
-  about,
-  tools,
-  children,
-}: Omit<ViewProps, 'title'> & { title: ComponentChildren }) => (
+export const Card = ({ title, children, ...heading }: Omit<ViewProps, 'title'> & { title: ComponentChildren }) => (
   <section class="card">
-    <div class="heading">
-      <div>
-        <div class="titled">
-          <h2>{title}</h2>
-          {badges}
-        </div>
-        {about && <p class="muted">{about}</p>}
-      </div>
-      <div class="tools">{tools}</div>
-    </div>
+    <Heading {...heading}>
+      <h2>{title}</h2>
+    </Heading>
     {children}
   </section>
 )

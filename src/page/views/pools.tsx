@@ -1,7 +1,7 @@
 import { plural } from '../../base/plural.ts'
-import { failureState, stalledCause } from '../../wording/describe-revision.ts'
+import { changesOf, describeJobs, failureState, remarksOn, stalledCause } from '../../wording/describe-revision.ts'
 import { describeSize } from '../../wording/describe-usage.ts'
-import { type Item, type Overview, useOverview } from '../live.ts'
+import { type Item, type Overview, useOverview, usePolled } from '../live.ts'
 import { AttentionList } from '../parts/attention.tsx'
 import { Badge } from '../parts/badge.tsx'
 import { Action } from '../parts/dialog.tsx'
@@ -10,11 +10,11 @@ import { isUpgrading, type Member, MemberPicture, stateOf } from '../parts/membe
 import { Prose, Sentence } from '../parts/prose.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
-import { minuteOf } from '../time.ts'
+import { call } from '../session.ts'
+import { minuteOf, momentOf } from '../time.ts'
 import { entryWithRecovery, RunningOperations } from './clusters.tsx'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
 import { entryWithButtons, namingButtons, PoolCommands, type PoolPlace } from './pool-commands.tsx'
-import { History } from './pool-history.tsx'
 import { Usage } from './pool-usage.tsx'
 
 type PoolItem = Item<'pools'>
@@ -223,6 +223,37 @@ function MemberList({ members }: { members: Members }) {
           </>
         )}
       </List>
+    </Card>
+  )
+}
+
+const HISTORY_REFRESH_MS = 5_000
+
+/** Shows the revisions of a pool, newest first. */
+function History({ pool }: { pool: Item<'pools'> }) {
+  const { name } = pool
+  const { answer, problem } = usePolled(
+    () => call('getPoolHistory', { params: { name } }),
+    () => HISTORY_REFRESH_MS,
+    [pool.revision, pool.failedUpgrade].join(),
+  )
+  return (
+    <Card title="History">
+      {problem && <Notice tone="warn">{problem}</Notice>}
+      {!answer && !problem && <Loading what="the history" />}
+      <ul class="rows revisions">
+        {answer?.toReversed().map((revision) => (
+          <li key={revision.number}>
+            <span class="titled">
+              <strong>Revision {revision.number}</strong>
+              <Badge state={revision.outcome} />
+            </span>
+            <span class="muted">{[...remarksOn(revision), describeJobs(revision)].join(' · ')}</span>
+            <span>{changesOf(revision).join(', ')}</span>
+            <span class="muted end">{momentOf(revision.createdAt)}</span>
+          </li>
+        ))}
+      </ul>
     </Card>
   )
 }

@@ -29,8 +29,6 @@ import { type CloudScript, scriptOf } from './script.ts'
 interface SimulatedCloudOptions {
   /** The client of the API server that holds the ConfigMap. */
   readonly client: KubeClient
-  /** The client of the API server that holds the Nodes. Default: `client`. */
-  readonly nodeClient?: KubeClient
   readonly configMap: Required<ObjectRef>
   readonly clock: Clock
   readonly log?: Log
@@ -54,7 +52,7 @@ export async function startSimulatedCloud(options: SimulatedCloudOptions): Promi
     clock,
     log,
   })
-  const power = createNodePower(options.nodeClient ?? client)
+  const power = createNodePower(client)
   const controller = createController(
     { clock, log },
     {

@@ -1,5 +1,5 @@
 import { defineCommand, durationText } from '../../define-command.ts'
-import { findLease } from '../../leases/find-lease.ts'
+import { findLease, LEASE_ARGUMENT } from '../../leases/find-lease.ts'
 
 export const extendCommand = defineCommand({
   details: [
@@ -11,14 +11,7 @@ export const extendCommand = defineCommand({
     ['kobe extend', 'extend your only lease by 30 minutes'],
     ['kobe extend dev --ttl 1h', 'the lease named dev'],
   ],
-  args: [
-    {
-      name: 'lease',
-      description: 'lease id, alias or pool (default: your only active lease)',
-      required: false,
-      complete: 'lease',
-    },
-  ],
+  args: [LEASE_ARGUMENT],
   options: [{ flags: '--ttl <duration>', description: 'time to add, such as 30m', default: '30m' }],
   async run(context, input) {
     const body = { extend_ttl: durationText(input, 'ttl') ?? '30m', idempotencyKey: crypto.randomUUID() }

@@ -1,6 +1,6 @@
 import { releaseLease } from '../../../client/end-lease.ts'
 import { defineCommand, stringOption } from '../../define-command.ts'
-import { findLeaseIfAny, noLeaseText } from '../../leases/find-lease.ts'
+import { findLeaseIfAny, LEASE_ARGUMENT, noLeaseText } from '../../leases/find-lease.ts'
 import { cleanUp, filesOf, filesOfEnded, warnOfStaleKubeconfig } from '../../leases/lease-files.ts'
 
 export const releaseCommand = defineCommand({
@@ -15,14 +15,7 @@ export const releaseCommand = defineCommand({
     ['kobe release dev', 'the lease named dev'],
     ['kobe release lease-0123456789ab --reason "left the team"', "someone else's lease"],
   ],
-  args: [
-    {
-      name: 'lease',
-      description: 'lease id, alias or pool (default: your only active lease)',
-      required: false,
-      complete: 'lease',
-    },
-  ],
+  args: [LEASE_ARGUMENT],
   options: [{ flags: '--reason <text>', description: "what the holder is told, if the lease is someone else's" }],
   async run(context, input) {
     const { output, signal } = context

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { defineCommand, stringOption } from '../../define-command.ts'
-import { findLease } from '../../leases/find-lease.ts'
+import { findLease, LEASE_ARGUMENT } from '../../leases/find-lease.ts'
 import { checkLeaseFile, filesOf, writeLeaseFile } from '../../leases/lease-files.ts'
 
 export const replaceTokenCommand = defineCommand({
@@ -15,14 +15,7 @@ export const replaceTokenCommand = defineCommand({
     ['kobe replace-token dev', 'after the kubeconfig of the lease named dev has leaked'],
     ['kobe replace-token lease-0123456789ab', "someone else's lease"],
   ],
-  args: [
-    {
-      name: 'lease',
-      description: 'lease id, alias or pool (default: your only active lease)',
-      required: false,
-      complete: 'lease',
-    },
-  ],
+  args: [LEASE_ARGUMENT],
   options: [
     { flags: '--kubeconfig <path>', description: 'also write the new token to this kubeconfig', complete: 'file' },
   ],
