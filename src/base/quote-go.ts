@@ -18,3 +18,10 @@ export function quoteGo(text: string): string {
   })
   return `"${escaped}"`
 }
+
+/** Formats strings as Go prints a slice of quoted strings, for example `["get" "list"]`. */
+export const goList = (texts: readonly string[]): string => `[${texts.map((text) => JSON.stringify(text)).join(' ')}]`
+
+/** Formats a kind as Go prints it, for example `apps/v1, Kind=Deployment`. */
+export const kindText = ({ apiVersion = '', kind = '' }: { apiVersion?: string; kind?: string }): string =>
+  `${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}`

@@ -3,6 +3,7 @@
  * rejects changes to other managers' fields unless forced.
  */
 
+import { kindText } from '../../../base/quote-go.ts'
 import { type Steps, step } from '../../../base/steps.ts'
 import { ApiError, badRequest } from '../errors.ts'
 import type { Registry } from '../registry/registry.ts'
@@ -89,10 +90,6 @@ function checkKind({ group, version, kind }: ResourceDefinition, applied: JsonOb
 }
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
-
-export function kindText({ apiVersion, kind }: { apiVersion: string; kind: string }): string {
-  return `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`
-}
 
 /**
  * Checks that an applied body is an object of this kind.

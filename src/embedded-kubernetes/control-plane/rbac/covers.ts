@@ -2,6 +2,7 @@
  * Checks whether the RBAC rules that a user has cover the rules that the user wants to grant `[k8s
  * component-helpers/auth/rbac/validation]`.
  */
+import { goList } from '../../../base/quote-go.ts'
 import { type PolicyRule, urlCovers } from './policy-rule.ts'
 
 /** The smallest unit of permission: one verb on one resource, optionally limited to one name, or on one non-resource URL. */
@@ -66,16 +67,11 @@ export function describeGrains(grains: readonly Grain[]): string[] {
 
 function describe({ apiGroup, resource, url, resourceName }: Grain, verbs: readonly string[]): string {
   const parts = [
-    apiGroup !== undefined && `APIGroups:${list([apiGroup])}`,
-    resource !== undefined && `Resources:${list([resource])}`,
-    url !== undefined && `NonResourceURLs:${list([url])}`,
-    resourceName !== undefined && `ResourceNames:${list([resourceName])}`,
-    `Verbs:${list(verbs)}`,
+    apiGroup !== undefined && `APIGroups:${goList([apiGroup])}`,
+    resource !== undefined && `Resources:${goList([resource])}`,
+    url !== undefined && `NonResourceURLs:${goList([url])}`,
+    resourceName !== undefined && `ResourceNames:${goList([resourceName])}`,
+    `Verbs:${goList(verbs)}`,
   ]
   return `{${parts.filter((part) => part !== false).join(', ')}}`
-}
-
-/** Formats strings as Go prints a slice of quoted strings, for example `["get" "list"]`. */
-export function list(texts: readonly string[]): string {
-  return `[${texts.map((text) => JSON.stringify(text)).join(' ')}]`
 }

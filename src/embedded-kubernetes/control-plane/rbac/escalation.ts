@@ -3,13 +3,14 @@
  * unless the user has the verb `escalate` on the role that is written or `bind` on the role that is bound `[k8s
  * registry/rbac policybased storage]`.
  */
+import { goList } from '../../../base/quote-go.ts'
 import type { Attributes } from '../auth/authorize.ts'
 import type { UserInfo } from '../auth/user.ts'
 import { forbidden, notFound } from '../errors.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { equalJson, isObject } from '../schema/json.ts'
 import { readRoleRef } from './binding-index.ts'
-import { describeGrains, list, uncovered } from './covers.ts'
+import { describeGrains, uncovered } from './covers.ts'
 import { joinErrors } from './evaluator.ts'
 import { type PolicyRule, readRules } from './policy-rule.ts'
 import type { Rbac } from './rbac.ts'
@@ -122,7 +123,7 @@ function requireHeld(
 }
 
 function escalationOf({ name, groups }: UserInfo): string {
-  return `user ${JSON.stringify(name)} (groups=${list(groups)}) is attempting to grant RBAC permissions not currently held`
+  return `user ${JSON.stringify(name)} (groups=${goList(groups)}) is attempting to grant RBAC permissions not currently held`
 }
 
 function missingOf({ rbac, attributes }: RoleWriter, wanted: readonly PolicyRule[]): ReturnType<typeof uncovered> {

@@ -60,10 +60,6 @@ export class Registry {
     return this.#byStorage.values()
   }
 
-  hasGroupVersion(group: string, version: string): boolean {
-    return this.all().some((definition) => definition.group === group && definition.version === version)
-  }
-
   /** Serves (or replaces) the resources of a CRD. */
   register(crdName: string, definitions: readonly ResourceDefinition[]): void {
     this.#custom.set(crdName, definitions)

@@ -1,4 +1,5 @@
 /** Issues and verifies ServiceAccount tokens. The JOSE library is loaded on first use. */
+import { goList } from '../../../base/quote-go.ts'
 import { serviceAccountGroups, serviceAccountUser, type UserInfo } from '../auth/user.ts'
 import type { WriteCore } from '../registry/core.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
@@ -164,8 +165,4 @@ function refExtra(kind: string, ref: ObjectRef | undefined): Record<string, read
   if (ref === undefined) return {}
   const prefix = `authentication.kubernetes.io/${kind}`
   return { [`${prefix}-name`]: [ref.name], ...(ref.uid === '' ? {} : { [`${prefix}-uid`]: [ref.uid] }) }
-}
-
-function goList(texts: readonly string[]): string {
-  return `[${texts.map((text) => JSON.stringify(text)).join(' ')}]`
 }

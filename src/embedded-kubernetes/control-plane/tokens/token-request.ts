@@ -1,6 +1,8 @@
 /** Handles `POST serviceaccounts/NAME/token`, which issues a ServiceAccount token `[k8s registry/core/serviceaccount/storage/token]`. */
+
 import { randomUUID } from 'node:crypto'
 import type * as k8s from '../../../api/builtin/generated/types.ts'
+import { kindText } from '../../../base/quote-go.ts'
 import { badRequest, conflict, invalid, notFound } from '../errors.ts'
 import { type Answer, type ApiRequest, currentEntry, isDryRun, jsonAnswer } from '../handlers/api-request.ts'
 import { readObject } from '../handlers/read-body.ts'
@@ -164,13 +166,8 @@ function findBound(request: ApiRequest, ref: BoundObjectRef | null): BoundObject
     case 'v1 Pod':
       return { ...none, ...findPod(request, ref) }
     default:
-      throw badRequest(`cannot bind token to object of type ${describeKind(ref)}`)
+      throw badRequest(`cannot bind token to object of type ${kindText(ref)}`)
   }
-}
-
-/** Formats a kind as Go prints it, for example `apps/v1, Kind=Deployment`. */
-function describeKind({ apiVersion = '', kind = '' }: BoundObjectRef): string {
-  return `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`
 }
 
 function find({ core, namespace = '' }: ApiRequest, plural: string, ref: BoundObjectRef): ObjectRef {

@@ -1,7 +1,7 @@
 /** Finds the policies, bindings and parameters that apply to a request. */
 
 import { selectorMatches } from '../../../../base/label-selector.ts'
-import { kindText } from '../../apply/apply.ts'
+import { kindText } from '../../../../base/quote-go.ts'
 import type { CelValue } from '../../cel/cel-value.ts'
 import { fromJson } from '../../cel/json-values.ts'
 import { ApiError, notFound } from '../../errors.ts'

@@ -1,7 +1,7 @@
 /** Checks the validations of a policy against the schemas of the kinds that it matches. The findings are only warnings. */
 
+import { kindText } from '../../../../base/quote-go.ts'
 import type { Steps } from '../../../../base/steps.ts'
-import { kindText } from '../../apply/apply.ts'
 import { REF_PREFIX, resolveBuiltin } from '../../builtin/schemas.ts'
 import { type CelType, DYN } from '../../cel/cel-type.ts'
 import { declareType } from '../../cel/declare.ts'

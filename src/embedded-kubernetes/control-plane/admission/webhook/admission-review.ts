@@ -1,6 +1,6 @@
 /** Sends one AdmissionReview to a webhook and interprets the response. */
 import { randomUUID } from 'node:crypto'
-import { quoteGo } from '../../../../base/quote-go.ts'
+import { kindText, quoteGo } from '../../../../base/quote-go.ts'
 import { ApiError } from '../../errors.ts'
 import { asObject, isObject, type JsonObject } from '../../schema/json.ts'
 import type { Criteria, Match } from '../match.ts'
@@ -75,11 +75,8 @@ function envelopeProblem({ apiVersion, kind, response }: JsonObject, uid: string
   return `expected webhook response of ${GROUP}/v1, Kind=AdmissionReview, got ${describeKind(apiVersion, kind)}`
 }
 
-/** Formats an API version and kind as Go does, such as `apps/v1, Kind=Deployment`. */
-export function describeKind(apiVersion: unknown, kind: unknown): string {
-  const version = textOf(apiVersion)
-  return `${version.includes('/') ? '' : '/'}${version}, Kind=${textOf(kind)}`
-}
+export const describeKind = (apiVersion: unknown, kind: unknown): string =>
+  kindText({ apiVersion: textOf(apiVersion), kind: textOf(kind) })
 
 function patchProblem({ patch, patchType }: JsonObject, mayMutate: boolean): string | undefined {
   const hasType = patchType !== undefined && patchType !== null
