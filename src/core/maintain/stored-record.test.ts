@@ -3,7 +3,7 @@ import { FAILED, FINISHED, runOf, STARTED_AT, worker } from '../../../test/suppo
 import type { Node } from '../../api/builtin/node.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { idOf } from './node-changes.ts'
-import type { CommandRecord } from './record.ts'
+import { type CommandRecord, unprovenNodes } from './record.ts'
 import { fromStored, rememberedEntry, toStored } from './stored-record.ts'
 
 const LATER = '2030-01-01T00:05:00Z'
@@ -51,4 +51,9 @@ test.each<[string, Node[], string, number]>([
 ])('a finished node that %s stays finished', (_name, nodes, finalBootId, nodeId) => {
   const stored = toStored(runOf({ commands: { a: FINISHED } }), new Map([['a', FINISHED]]))
   expect(fromStored(stored, nodes).commands.get('a')).toMatchObject({ outcome: 0, finalBootId, nodeId })
+})
+
+test('the proof of an earlier part does not cover a node that has lost its entry', () => {
+  const record = { ...runOf({ commands: { a: FINISHED } }), resumes: 1, provenParts: 1 }
+  expect(unprovenNodes(fromStored(toStored(record, new Map([['a', FINISHED]])), [A]))).toEqual(['a'])
 })

@@ -33,12 +33,13 @@ export function rememberedEntry({ id }: Pick<RunRecord, 'id'>, node: Node): Comm
 
 /**
  * Returns an entry for a finished node that has lost its own. A Node that is younger than the run is another machine
- * under the same name, so its UID is not taken.
+ * under the same name, so its UID is not taken. It counts for the last part, so that no earlier proof covers it.
  */
-function lostEntry({ startedAt }: StoredRecord, node: Node | undefined): CommandRecord {
+function lostEntry({ startedAt, resumes }: StoredRecord, node: Node | undefined): CommandRecord {
   const same = node && (node.metadata.creationTimestamp ?? '') <= startedAt ? node : undefined
   const bootId = same ? currentBootId(same) : ''
-  return { startedAt, bootId, outcome: 0, alive: true, finalBootId: bootId, nodeId: same ? idOf(same) : 0 }
+  const entry = { startedAt, bootId, outcome: 0, alive: true, finalBootId: bootId } as const
+  return { ...entry, nodeId: same ? idOf(same) : 0, ...(resumes !== undefined && { part: resumes }) }
 }
 
 export function fromStored(stored: StoredRecord, nodes: readonly Node[]): RunRecord {
