@@ -16,10 +16,10 @@ test('a run replaces its own times, keeps the others, and drops files that are g
   })
 })
 
-test('a slow and a fast machine record the same times', () => {
-  const slow = scaleTimes({ stages: { e2e: 80 }, tools: {}, files: { a: [40, 8] } }, 0.5)
-  expect(slow).toEqual({ stages: { e2e: 40 }, tools: {}, files: { a: [20, 4] } })
-  expect(scaleTimes({ stages: { e2e: 20 }, tools: {}, files: { a: [10, 2] } }, 2)).toEqual(slow)
+test('a slow and a fast machine record the same times, because only processor time is scaled', () => {
+  const reference = { ...noTimes(), files: { waits: [34, 4], usesBothCores: [10, 20] } }
+  expect(scaleTimes({ ...noTimes(), files: { waits: [38, 8], usesBothCores: [20, 40] } }, 0.5)).toEqual(reference)
+  expect(scaleTimes({ ...noTimes(), files: { waits: [32, 2], usesBothCores: [5, 10] } }, 2)).toEqual(reference)
 })
 
 test('long files start first, and new ones before short ones', () => {

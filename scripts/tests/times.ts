@@ -39,15 +39,16 @@ export function addTimes(path: string, times: Times): void {
   writeFileSync(path, `${text.replace(/\[\s+([^\]]*?)\s+\]/g, (_, list) => `[${list.replace(/\s+/g, ' ')}]`)}\n`)
 }
 
-/** Converts times to those of the reference machine. Downloads do not depend on the processor, so the tools keep theirs. */
-export function scaleTimes({ stages, tools, files }: Times, speed: number): Times {
-  return {
-    stages: Object.fromEntries(Object.entries(stages).map(([name, seconds]) => [name, seconds * speed])),
-    tools,
-    files: Object.fromEntries(
-      Object.entries(files).map(([name, [wall, cpu = 0]]) => [name, [wall * speed, cpu * speed]]),
-    ),
-  }
+/**
+ * Converts times to those of the reference machine. Only processor time depends on the machine, so a file keeps the part of its wall
+ * time that it waited. Stages and tools have no processor time, and keep theirs.
+ */
+export function scaleTimes(times: Times, speed: number): Times {
+  const files = Object.entries(times.files).map(([name, [wall, cpu = 0]]) => {
+    const computed = Math.min(wall, cpu)
+    return [name, [wall - computed + computed * speed, cpu * speed]]
+  })
+  return { ...times, files: Object.fromEntries(files) }
 }
 
 const secondsOf = ({ files }: Times, file: string): number => files[file]?.[0] ?? UNKNOWN_SECONDS
