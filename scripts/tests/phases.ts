@@ -1,7 +1,7 @@
 /** What each test command runs, and what runs beside what. */
 import { type Checks, DECLARATIONS_CHECK, GATE_CHECKS, QUICK_CHECKS } from './checks.ts'
 import { LEFT_TO_THE_FULL_RUN, LEFT_TO_THE_GATE, SLOW_GATE_FILES } from './gate.ts'
-import { filesOfPart, RELEASE_PARTS } from './release-parts.ts'
+import { filesOfPart, RELEASE_PARTS } from './suites.ts'
 import { filesOf, QUEUE_TIERS, QUICK_TIERS, SUITE_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
 
 export interface Stage {

@@ -1,9 +1,9 @@
 /** What the arguments of a test command choose. */
 import { parseArgs } from 'node:util'
 import { readFailed } from './history.ts'
+import { fullRunName, standingOf } from './passes.ts'
 import { COMMANDS, filesAndChecksIn, filesIn, filesOutsideGate, type Phase } from './phases.ts'
-import { RELEASE_PARTS } from './release-parts.ts'
-import { fullRunName, standingOf } from './release-passes.ts'
+import { RELEASE_PARTS } from './suites.ts'
 import { filesOf, isInSuite, TIER_NAMES } from './tiers.ts'
 import { RECORD, readTimes, splitIntoShards } from './times.ts'
 

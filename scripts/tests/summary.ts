@@ -2,12 +2,12 @@
 
 import { plural } from '../../src/base/plural.ts'
 import type { Run } from './history.ts'
-import { releaseAdvice } from './release-parts.ts'
-import { fullRunName, releaseStandings, standingOf } from './release-passes.ts'
+import { fullRunName, releaseStandings, standingOf } from './passes.ts'
 import type { Result } from './reporter.ts'
 import type { Request } from './request.ts'
 import { flakyNotices } from './second-chance.ts'
 import { acceptedSkips, explainSkip, toolsOf } from './skips.ts'
+import { releaseAdvice } from './suites.ts'
 
 /** Prints why tests were skipped, and returns a failure for each file whose skips the command does not accept. */
 function reportSkips({ results, missingTools }: Run, request: Request): string[] {

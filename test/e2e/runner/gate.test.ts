@@ -54,7 +54,7 @@ async function createRepository(files: Record<string, string>, inGate = Object.k
   mkdirSync(join(dir, '.cache', 'kobe'), { recursive: true })
   symlinkSync(sharedCache('.'), join(dir, '.cache', 'kobe', 'assets'))
   write('scripts/setup.js', '')
-  write('scripts/tests/release-passes.json', '{}')
+  write('scripts/tests/passes.json', '{}')
   write('src/linted.ts', 'export const one = 1\n')
   const lint = `{ lint: ['biome', 'lint', 'src/linted.ts'] }`
   write('scripts/tests/checks.ts', `export const QUICK_CHECKS = ${lint}, GATE_CHECKS = {}, DECLARATIONS_CHECK = {}`)

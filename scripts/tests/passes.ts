@@ -7,12 +7,12 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { plural } from '../../src/base/plural.ts'
 import { changesSince, trackedFiles } from './git.ts'
-import { callsFor, filesOfPart, partsFor, RELEASE_PARTS } from './release-parts.ts'
+import { callsFor, filesOfPart, partsFor, RELEASE_PARTS } from './suites.ts'
 import { ROOT } from './tiers.ts'
 import { RECORD } from './times.ts'
 
 /** The file is committed, so that another machine can resume. */
-const PASSES = join(import.meta.dirname, 'release-passes.json')
+const PASSES = join(import.meta.dirname, 'passes.json')
 
 const readPasses = (): Record<string, string> => JSON.parse(readFileSync(PASSES, 'utf8'))
 

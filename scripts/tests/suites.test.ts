@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ok } from '../../test/support/run.ts'
-import { partsFor, RELEASE_PARTS, releaseAdvice } from './release-parts.ts'
 import { parseRequest } from './request.ts'
+import { partsFor, RELEASE_PARTS, releaseAdvice } from './suites.ts'
 import { filesOf, ROOT } from './tiers.ts'
 
 test('every release file is in one part, and every part has a file', () => {
