@@ -17,8 +17,10 @@ import { longestFirst, RECORD, readTimes } from './scripts/tests/times.ts'
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
+    const hasSeveralTiers = new Set(files.map(({ project }) => project)).size > 1
     // The files of a quick tier must follow each other to share a process, and a new record must not reorder files that share a cluster.
-    if (files.some(({ project }) => project.config.maxWorkers === 1 || !project.config.isolate)) return sorted
+    if (files.some(({ project: { config } }) => config.maxWorkers === 1 || (hasSeveralTiers && !config.isolate)))
+      return sorted
     const order = longestFirst(readTimes(RECORD))
     return sorted.sort((a, b) => order(relative(ROOT, a.moduleId), relative(ROOT, b.moduleId)))
   }

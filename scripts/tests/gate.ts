@@ -1,4 +1,4 @@
-/** Which files `npm test` and the gate run. Both sets are fixed, and `.ci/run --all` runs the rest. */
+/** Which files `npm test` and the gate always run. `selection.ts` adds those that a change calls for, and `.ci/run --all` runs the rest. */
 
 /** The costliest integration files. `npm test` leaves them to the gate. */
 export const LEFT_TO_THE_GATE: readonly string[] = [
@@ -53,8 +53,8 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'workload-controllers',
 ].map((name) => `test/integration/${name}.test.ts`)
 
-/** Those of them for which the gate's budget has no room. `.ci/run --all` and `npm run integration` run them. */
-export const LEFT_TO_THE_FULL_RUN: readonly string[] = ['kept-scenarios', 'safeguards', 'safeguards-wide'].map(
+/** Those of them that the gate runs only if a change calls for them. */
+export const RUN_WHEN_CALLED_FOR: readonly string[] = ['kept-scenarios', 'safeguards', 'safeguards-wide'].map(
   (name) => `test/integration/nodes/${name}.test.ts`,
 )
 
@@ -71,22 +71,6 @@ const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {
     'e2e/up/full-disk',
     'e2e/up/restart',
   ],
-  'the invariants hold': [
-    'proofs/explore/clusters',
-    'proofs/explore/large-cluster',
-    'proofs/explore/leases',
-    'proofs/explore/nodes',
-    'proofs/explore/pools',
-    'proofs/explore/random-walks',
-    'proofs/explore/rotation',
-    'proofs/explore/scale-upgrade',
-    'proofs/explore/sequences',
-    'proofs/explore/services',
-    'proofs/explore/syncer',
-    'proofs/controllers/chaos',
-    'proofs/launcher-crash',
-    'proofs/operator-crash',
-  ],
   'released versions keep working': [
     'e2e/upgrading/commands',
     'e2e/upgrading/fallback',
@@ -97,52 +81,10 @@ const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {
     'e2e/upgrading/running-operation',
   ],
   'callers have only their own rights': ['e2e/access/authority', 'e2e/access/security', 'e2e/nodes/access'],
-  'the main jobs work': [
-    'e2e/charts/pod-starts',
-    'e2e/cli/local',
-    'e2e/cli/maintain',
-    'e2e/cli/pipes',
-    'e2e/cli/retire',
-    'e2e/cli/with-lease',
-    'e2e/docs/guide-output',
-    'e2e/envtest/command',
-    'e2e/leases/first-lease',
-    'e2e/leases/proxy',
-    'e2e/nodes/check',
-    'e2e/nodes/replace',
-    'e2e/page/page',
-    'e2e/pools/rolling-update',
-    'proofs/rules-and-schemas',
-  ],
-  'each backend makes a cluster': [
-    'cluster/backends/k3s/lease',
-    'cluster/backends/vkobe/suite',
-    'cluster/containers/guide',
-    'e2e/backends/capi-namespaces',
-    'e2e/backends/embedded/contract',
-  ],
-  'each provider changes machines': [
-    'e2e/providers/aws/rotation',
-    'e2e/providers/capi',
-    'e2e/providers/cloudstack/lifecycle',
-    'e2e/providers/reboot-job',
-    'e2e/providers/simulated',
-    'e2e/providers/webhook',
-  ],
-  'each way to install works': [
-    'cluster/host',
-    'e2e/action/jobs',
-    'e2e/docs/ci-jobs',
-    'e2e/docs/own-cluster',
-    'e2e/install/chart',
-    'e2e/operator/role',
-    'e2e/package/servers',
-    'e2e/real-api/operator',
-    'e2e/up/detach',
-  ],
+  'a job gets its cluster': ['e2e/cli/local', 'e2e/leases/first-lease', 'e2e/leases/proxy'],
 }
 
-/** The files of the slow tiers that block a submission. `budget.ts` limits their time. */
+/** The files of the slow tiers that the gate runs for every change. `budget.ts` limits their time. */
 export const SLOW_GATE_FILES: readonly string[] = Object.values(SLOW_FILES_BY_PURPOSE)
   .flat()
   .map((name) => `test/${name}.test.ts`)

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { ROOT } from './tiers.ts'
 
 /** Returns the lines that Git prints, or undefined if it fails. */
-export function git(args: readonly string[], cwd = ROOT): string[] | undefined {
+function git(args: readonly string[], cwd = ROOT): string[] | undefined {
   const { status, stdout } = spawnSync('git', args, { cwd, encoding: 'utf8', maxBuffer: Infinity })
   return status === 0 ? stdout.split('\n').filter(Boolean) : undefined
 }
@@ -11,6 +11,20 @@ export function git(args: readonly string[], cwd = ROOT): string[] | undefined {
 export function changesSince(commit: string, cwd = ROOT): string[] | undefined {
   const changed = git(['diff', '--name-only', '--no-renames', commit, '--'], cwd)
   return changed && [...changed, ...(git(['ls-files', '--others', '--exclude-standard'], cwd) ?? [])]
+}
+
+export interface Change {
+  readonly base: string
+  /** Undefined if Git cannot compare with the base, as after a squash. */
+  readonly paths: readonly string[] | undefined
+}
+
+/** Without `since`, the change is what the remote lacks, or else the last commit. */
+export function latestChange(since?: string, cwd = ROOT): Change {
+  const changesAfter = (commit: string): string[] | undefined =>
+    changesSince(git(['merge-base', commit, 'HEAD'], cwd)?.[0] ?? commit, cwd)
+  const base = since ?? (changesAfter('origin/HEAD')?.length ? 'origin/HEAD' : 'HEAD~1')
+  return { base, paths: changesAfter(base) }
 }
 
 /** Returns the files of a commit, or undefined if Git cannot tell. An entry has the file's mode, the hash of its content, and its path. */

@@ -10,7 +10,7 @@ import { errorMessage } from '../../src/base/error-message.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
 import { readLastRun, saveFailed, saveFinished, saveLastRun, saveUnfinished } from './history.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
-import { beginPass, fullRunName, isReleaseFile } from './passes.ts'
+import { beginPasses } from './passes.ts'
 import { filesAndChecksIn, type Stage } from './phases.ts'
 import type { Result } from './reporter.ts'
 import { parseRequest, type Request } from './request.ts'
@@ -18,7 +18,7 @@ import { giveSecondChance } from './second-chance.ts'
 import { onSharedCluster, sharesCluster } from './shared-cluster.ts'
 import { type ToolReasons, toolsOf } from './skips.ts'
 import { runStaticChecks, runVitest } from './steps.ts'
-import { summarise } from './summary.ts'
+import { printChoice, summarise } from './summary.ts'
 import { filesOf, QUICK_TIERS, ROOT, TIER_NAMES, type TierName } from './tiers.ts'
 import { addTimes, MEASURED, noTimes, RECORD, readTimes } from './times.ts'
 
@@ -87,13 +87,15 @@ function noteTimes(stage: string, results: readonly Result[], run: { seconds: nu
   console.log(`== ${stage} took ${run.seconds} s${recorded ? ` (recorded: ${recorded} s)` : ''}`)
 }
 
-/** Returns the function that records the passes of those files that belong to the release tier. */
-function beginReleaseFiles(files: readonly string[]): (results: readonly Result[]) => void {
-  const recorders = new Map(files.filter(isReleaseFile).map((file) => [file, beginPass(file)]))
+/** Returns the function that records the passes of a run. The gate records none, so that it leaves its checkout as it is. */
+function beginRecording(names: readonly string[], request: Request): (results: readonly Result[]) => void {
+  const recorded = request.all ? names : names.filter((name) => name.startsWith('test/release/'))
+  if (recorded.length === 0 || request.testNamePattern !== undefined) return () => undefined
+  const record = beginPasses(recorded)
   return (results) => {
     // A failure outside of every file, such as an unhandled error, may have come from any of them.
-    if (hasFailed(results.filter(({ name }) => !files.includes(name)))) return
-    for (const { name } of results.filter(isClean)) recorders.get(name)?.()
+    if (hasFailed(results.filter(({ name }) => !names.includes(name)))) return
+    record(recorded.filter((name) => results.some((result) => result.name === name && isClean(result))))
   }
 }
 
@@ -106,7 +108,8 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
   console.log(`\n== ${stage.name} (test files: ${files.length})`)
   provide(files.flatMap(toolsOf))
   const isWhole = files.length === stage.files.length && testNamePattern === undefined
-  const recordPasses = beginReleaseFiles(testNamePattern === undefined ? files : [])
+  const started = [...files, ...checks.map(([name]) => name)]
+  const recordPasses = beginRecording(started, request)
   const results = await Promise.all([
     runFiles(stage.tiers, files, request, stage.hasLowPriority ? LOW_PRIORITY : []),
     runStaticChecks(Object.fromEntries(checks)),
@@ -114,7 +117,6 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
   recordPasses(results)
   noteTimes(stage.name, results, { seconds: secondsSince(began), isWhole })
   // A run that is interrupted later keeps what it has found.
-  const started = [...files, ...checks.map(([name]) => name)]
   saveFailed(results, started)
   if (testNamePattern === undefined) saveFinished(started)
   if (!request.lag) addTimes(MEASURED, times)
@@ -143,7 +145,11 @@ async function runRepeatedly(request: Request): Promise<readonly Result[]> {
   // Whoever repeats tests or makes state lag is looking for races.
   if (request.command !== 'ci' || request.repeat > 1 || request.lag || request.failed) return results
   const tiersOf = (file: string): TierName[] => TIER_NAMES.filter((tier) => filesOf(tier).includes(file))
-  return await giveSecondChance(results, (file) => runFiles(tiersOf(file), [file], request))
+  const failed = results.filter(({ failures }) => failures.length > 0).map(({ name }) => name)
+  const recordPasses = beginRecording(failed, request)
+  const final = await giveSecondChance(results, (file) => runFiles(tiersOf(file), [file], request))
+  if (!hasFailed(final)) recordPasses(final)
+  return final
 }
 
 /** @throws Error if this machine cannot do what the request asks for */
@@ -153,13 +159,6 @@ function prepare(request: Request): void {
   process.env['KOBE_TEST_HOST'] = request.host
   const preload = pathToFileURL(join(ROOT, 'test', 'support', 'lag', 'preload.mjs'))
   if (request.lag) process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${preload}`
-}
-
-/** Returns the function that records the pass, if the request is for the whole of a full run or of its shard. */
-function beginFullRun(request: Request): (() => void) | undefined {
-  const isPartial = request.hasNames || request.failed || request.testNamePattern !== undefined
-  if (!request.all || isPartial || request.phases.length === 0) return undefined
-  return beginPass(fullRunName(request.shard))
 }
 
 async function main(args: string[]): Promise<number> {
@@ -172,10 +171,12 @@ async function main(args: string[]): Promise<number> {
     console.error(errorMessage(error))
     return 2
   }
+  if (request.list) {
+    printChoice(request)
+    return 0
+  }
   const before = request['after-npm-test'] ? readLastRun() : { results: [], missingTools: {}, seconds: 0 }
-  const recordPass = beginFullRun(request)
   const results = [...before.results, ...(await runRepeatedly(request))]
-  if (results.every(isClean)) recordPass?.()
   const seconds = before.seconds + performance.now() / 1000
   const run = { results, missingTools: { ...before.missingTools, ...missingTools }, seconds }
   saveLastRun(run)

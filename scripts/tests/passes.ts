@@ -1,111 +1,119 @@
 /**
- * A cache for `--resume`: a hash of the inputs with which each file of the release tier, the full run and each of its shards last
- * passed. The hash covers contents and no commit, so a pass survives a rebase or a squash.
+ * A cache for the gate and for `--resume`: a hash of the inputs with which each file and check last passed, and one of the whole tree.
+ * The hashes cover contents and no commit, so a pass survives a rebase or a squash.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { plural } from '../../src/base/plural.ts'
+import { someOf } from '../../src/base/some-of.ts'
 import { changesSince, trackedFiles } from './git.ts'
-import { callsFor, filesOfPart, partsFor, RELEASE_PARTS } from './suites.ts'
+import { filesOfPart, RELEASE_PARTS, type Suite, suitesOf } from './suites.ts'
 import { ROOT } from './tiers.ts'
 import { RECORD } from './times.ts'
 
 /** The file is committed, so that another machine can resume. */
 const PASSES = join(import.meta.dirname, 'passes.json')
 
-const readPasses = (): Record<string, string> => JSON.parse(readFileSync(PASSES, 'utf8'))
+/** Runs write these files, so they are no test's input. */
+export const RECORDS: readonly string[] = [PASSES, RECORD].map((path) => relative(ROOT, path))
 
-const FULL_RUN = 'all'
+/** A pass is the hash of its inputs. The hash of the tree follows after a space, if all of the tree was committed. */
+type Passes = Record<string, string | undefined>
 
-/** The name under which a pass of `.ci/run --all`, or of one of its shards, is recorded. */
-export const fullRunName = (shard?: string): string => (shard === undefined ? FULL_RUN : `${FULL_RUN} ${shard}`)
+const readPasses = (): Passes => JSON.parse(readFileSync(PASSES, 'utf8'))
 
-export const isReleaseFile = (path: string): boolean => path.startsWith('test/release/') && path.endsWith('.test.ts')
-
-/** All files of a part ask about the same paths. */
-const verdicts = new Map<string, boolean>()
-
-function isPathOf(part: string, path: string): boolean {
-  const key = `${part} ${path}`
-  if (!verdicts.has(key)) verdicts.set(key, callsFor(part, path))
-  return verdicts.get(key) === true
+function updatePasses(changed: Passes): void {
+  if (Object.keys(changed).length === 0) return
+  const entries = Object.entries({ ...readPasses(), ...changed }).toSorted(([a], [b]) => (a < b ? -1 : 1))
+  writeFileSync(PASSES, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
 }
 
-/** Returns a test for the paths that a pass depends on. */
-function inputsOf(name: string): (path: string) => boolean {
-  // The recorded times decide which files a shard has.
-  if (!isReleaseFile(name))
-    return (path) => (join(ROOT, path) === RECORD ? name !== FULL_RUN : join(ROOT, path) !== PASSES)
-  const parts = partsFor([name])
-  // A fix to one test file leaves the passes of the other files valid.
-  return (path) => (isReleaseFile(path) ? path === name : parts.some((part) => isPathOf(part, path)))
+/** A hash is undefined if some of its paths are not committed, or if Git cannot tell. */
+interface Hashes {
+  readonly tree: string | undefined
+  /** The inputs of a check, or of a file that is in no suite, are the whole tree. */
+  readonly inputsOf: (name: string) => string | undefined
 }
 
-function hashAt(name: string, commit: string): string | undefined {
-  const isInput = inputsOf(name)
-  const inputs = trackedFiles(commit)?.filter(({ path }) => isInput(path))
-  return (
-    inputs &&
-    `sha256:${createHash('sha256')
-      .update(inputs.map(({ entry }) => entry).join('\n'))
-      .digest('hex')}`
-  )
-}
-
-/** Returns the hash of a pass's inputs, or undefined if some are not committed or Git cannot tell. */
-const currentHash = (name: string): string | undefined =>
-  changesSince('HEAD')?.some(inputsOf(name)) === false ? hashAt(name, 'HEAD') : undefined
-
-/** Returns the names of all shards of the run that a shard belongs to. Other names have none. */
-function shardsBeside(name: string): string[] {
-  const count = isReleaseFile(name) ? 0 : Number(name.split('/')[1] ?? 0)
-  return Array.from({ length: count }, (_, index) => fullRunName(`${index + 1}/${count}`))
-}
-
-/** A pass is current if its inputs are committed and have the recorded hash. */
-export function standingOf(name: string): { readonly isCurrent: boolean; readonly text: string } {
-  const recorded = readPasses()[name]
-  if (recorded === undefined) return { isCurrent: false, text: 'has no recorded pass' }
-  const current = currentHash(name)
-  if (current === recorded) return { isCurrent: true, text: 'has passed, and is unchanged' }
-  return {
-    isCurrent: false,
-    text: current === undefined ? 'has inputs that are not committed' : 'last passed with other inputs',
+function currentHashes(): Hashes {
+  const files = trackedFiles('HEAD')?.filter(({ path }) => !RECORDS.includes(path))
+  const uncommitted = changesSince('HEAD')?.filter((path) => !RECORDS.includes(path))
+  const hashOf = (isInput: (path: string) => boolean): string | undefined => {
+    if (files === undefined || uncommitted?.some(isInput) !== false) return undefined
+    const entries = files.filter(({ path }) => isInput(path)).map(({ entry }) => entry)
+    return `sha256:${hash('sha256', entries.join('\n'))}`
   }
+  const whole = hashOf(() => true)
+  const inputsIn = (suites: readonly Suite[], file: string): string | undefined =>
+    suites.length === 0 ? whole : hashOf((path) => path === file || suites.some(({ guards }) => guards(path)))
+  return { tree: whole?.slice(-16), inputsOf: (name) => inputsIn(suitesOf(name), name) }
 }
 
-function standingOfPart(part: string): string {
-  const files = filesOfPart(part).map((file) => ({ file, ...standingOf(file) }))
-  const left = files.filter(({ isCurrent }) => !isCurrent)
-  const [first] = left
-  if (first === undefined) return 'has passed, and is unchanged'
-  return `has ${left.length} of ${plural(files.length, 'file')} left: ${first.file} ${first.text}`
+interface Standing {
+  /** The inputs are committed, and have the recorded hash. */
+  readonly isCurrent: boolean
+  /** Nothing at all has changed since the pass. */
+  readonly isOnThisTree: boolean
+  readonly text: string
 }
 
-export const releaseStandings = (): string =>
-  [
-    ...Object.keys(RELEASE_PARTS).map((part) => `${part.padEnd(11)} ${standingOfPart(part)}`),
-    `${FULL_RUN.padEnd(11)} ${standingOf(FULL_RUN).text}`,
-  ].join('\n')
-
-/** Forgets a pass that this run could disprove, and returns the function that records the new one. */
-export function beginPass(name: string): () => void {
-  const record = (key: string, hash: string | undefined): void => {
-    const entries = Object.entries({ ...readPasses(), [key]: hash }).toSorted(([a], [b]) => (a < b ? -1 : 1))
-    writeFileSync(PASSES, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
-  }
-  const hashAtStart = currentHash(name)
-  const shards = shardsBeside(name)
-  for (const key of shards.length > 0 ? [name, FULL_RUN] : [name]) if (standingOf(key).isCurrent) record(key, undefined)
-  return () => {
-    const hash = currentHash(name)
-    if (hash !== undefined && hash === hashAtStart) record(name, hash)
-    else {
-      const cause = hash === undefined ? 'have uncommitted changes' : 'changed during the run'
-      console.log(`The pass of ${name} is not recorded, because its paths ${cause}.`)
+/** Reads the record and the tree once, and returns the function that tells how a file or check stands. */
+export function readStandings(hashes = currentHashes()): (name: string) => Standing {
+  const passes = readPasses()
+  return (name) => {
+    const [inputs, tree] = passes[name]?.split(' ') ?? []
+    const outdated = (text: string): Standing => ({ isCurrent: false, isOnThisTree: false, text })
+    if (inputs === undefined) return outdated('has no recorded pass')
+    const current = hashes.inputsOf(name)
+    if (current === undefined) return outdated('has inputs that are not committed')
+    if (current !== inputs) return outdated('last passed with other inputs')
+    return {
+      isCurrent: true,
+      isOnThisTree: tree !== undefined && tree === hashes.tree,
+      text: 'has passed, and is unchanged',
     }
-    if (shards.length > 0 && shards.every((shard) => standingOf(shard).isCurrent))
-      record(FULL_RUN, currentHash(FULL_RUN))
+  }
+}
+
+export function releaseStandings(): string {
+  const standingOf = readStandings()
+  const standingOfPart = (part: string): string => {
+    const files = filesOfPart(part)
+    const left = files.filter((file) => !standingOf(file).isCurrent)
+    const [first] = left
+    if (first === undefined) return 'has passed, and is unchanged'
+    return `has ${left.length} of ${plural(files.length, 'file')} left: ${first} ${standingOf(first).text}`
+  }
+  return [...RELEASE_PARTS.keys()].map((part) => `${part.padEnd(11)} ${standingOfPart(part)}`).join('\n')
+}
+
+/** The paths of a suite can miss a dependency, so only passes on one tree add up to a pass of the full run. */
+export function fullRunStanding(names: readonly string[]): string {
+  const standings = names.map(readStandings())
+  const elsewhere = standings.filter(({ isOnThisTree }) => !isOnThisTree).length
+  if (elsewhere === 0) return 'The full run has passed on this tree.'
+  const left = standings.filter(({ isCurrent }) => !isCurrent).length
+  return `Of the full run's ${names.length} files and checks, ${left} lack a current pass, and ${elsewhere} a pass on this tree.`
+}
+
+/** Forgets the passes that a run of these files and checks could disprove, and returns the function that records new ones. */
+export function beginPasses(names: readonly string[]): (passed: readonly string[]) => void {
+  const atStart = currentHashes()
+  const standingOf = readStandings(atStart)
+  updatePasses(Object.fromEntries(names.filter((name) => standingOf(name).isCurrent).map((name) => [name, undefined])))
+  return (passed) => {
+    const atEnd = currentHashes()
+    const tree = atEnd.tree !== undefined && atEnd.tree === atStart.tree ? ` ${atEnd.tree}` : ''
+    const isUnchanged = (name: string): boolean => {
+      const inputs = atStart.inputsOf(name)
+      return inputs !== undefined && inputs === atEnd.inputsOf(name)
+    }
+    const { kept = [], lost = [] } = Object.groupBy(passed, (name) => (isUnchanged(name) ? 'kept' : 'lost'))
+    updatePasses(Object.fromEntries(kept.map((name) => [name, `${atEnd.inputsOf(name)}${tree}`])))
+    if (lost.length > 0)
+      console.log(
+        `No pass is recorded for ${someOf(lost)}, because their paths have uncommitted changes or changed during the run. Commit them, and run again.`,
+      )
   }
 }

@@ -1,6 +1,6 @@
 /** What each test command runs, and what runs beside what. */
 import { type Checks, DECLARATIONS_CHECK, GATE_CHECKS, QUICK_CHECKS } from './checks.ts'
-import { LEFT_TO_THE_FULL_RUN, LEFT_TO_THE_GATE, SLOW_GATE_FILES } from './gate.ts'
+import { LEFT_TO_THE_GATE, RUN_WHEN_CALLED_FOR, SLOW_GATE_FILES } from './gate.ts'
 import { filesOfPart, RELEASE_PARTS } from './suites.ts'
 import { filesOf, QUEUE_TIERS, QUICK_TIERS, SUITE_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
 
@@ -54,14 +54,14 @@ export function slowPhases(): Phase[] {
 
 export const ciPhases = (): Phase[] => [...quickPhases(), ...slowPhases()]
 
-/** The files that only `.ci/run --all` runs. */
+/** The files outside of the gate's fixed set. */
 export const filesOutsideGate = (): string[] => [
-  ...LEFT_TO_THE_FULL_RUN,
+  ...RUN_WHEN_CALLED_FOR,
   ...filesIn(slowPhases()).filter((file) => !SLOW_GATE_FILES.includes(file)),
 ]
 
 const releasePhases = (): Phase[] =>
-  Object.keys(RELEASE_PARTS).map((name) => [stage(['release'], { name, files: filesOfPart(name) })])
+  [...RELEASE_PARTS.keys()].map((name) => [stage(['release'], { name, files: filesOfPart(name) })])
 
 /** A name finds its files also outside of a command's fixed set. */
 export const COMMANDS: Readonly<Record<string, (hasNames: boolean) => readonly Phase[]>> = {

@@ -1,8 +1,10 @@
 /** What the arguments of a test command choose. */
 import { parseArgs } from 'node:util'
+import { latestChange } from './git.ts'
 import { readFailed } from './history.ts'
-import { fullRunName, standingOf } from './passes.ts'
+import { RECORDS, readStandings } from './passes.ts'
 import { COMMANDS, filesAndChecksIn, filesIn, filesOutsideGate, type Phase } from './phases.ts'
+import { type Selection, selectFiles } from './selection.ts'
 import { RELEASE_PARTS } from './suites.ts'
 import { filesOf, isInSuite, TIER_NAMES } from './tiers.ts'
 import { RECORD, readTimes, splitIntoShards } from './times.ts'
@@ -14,6 +16,9 @@ const OPTIONS = {
   repeat: { type: 'string', default: '1' },
   all: { type: 'boolean' },
   resume: { type: 'boolean' },
+  /** With `--resume`, a pass counts only if nothing at all has changed since. */
+  'one-tree': { type: 'boolean' },
+  list: { type: 'boolean' },
   shard: { type: 'string' },
   lag: { type: 'boolean' },
   'no-skips': { type: 'boolean' },
@@ -27,20 +32,31 @@ export type Request = ReturnType<typeof parseRequest>
 
 type Options = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values']
 
-function checkOptions(command: string, { host, repeat, resume, all }: Options): void {
+function checkOptions(command: string, { host, repeat, resume, all, 'one-tree': oneTree }: Options): void {
   if (!['embedded', 'real'].includes(host)) throw new Error(`--host ${host}: use embedded or real.`)
   if (!/^[1-9]\d*$/.test(repeat)) throw new Error(`--repeat ${repeat}: use a number of runs, such as 5.`)
   if (all && command !== 'ci') throw new Error('--all is for `.ci/run`.')
   if (resume && !all && command !== 'release')
     throw new Error('--resume is for `npm run test:release` and `.ci/run --all`.')
+  if (oneTree && !resume) throw new Error('--one-tree says which passes --resume accepts, so add --resume.')
 }
 
 function phasesLeft(phases: readonly Phase[], command: string, options: Options): readonly Phase[] {
-  const { all, shard, resume } = options
+  const { all, shard } = options
   // The shards of a full run include `npm test`, so that their passes add up to a pass of everything.
   const leavesNpmTest = command === 'ci' && (options['after-npm-test'] || (shard !== undefined && !all))
-  if (resume && all && standingOf(fullRunName(shard)).isCurrent) return []
   return phases.slice(leavesNpmTest ? 1 : 0)
+}
+
+function selectForGate({ since }: Options): Selection {
+  const standingOf = readStandings()
+  const changed = latestChange(since).paths?.filter((path) => !RECORDS.includes(path)) ?? []
+  return selectFiles((file) => !standingOf(file).isCurrent, changed, readTimes(RECORD))
+}
+
+function withoutPass(names: readonly string[], options: Options): string[] {
+  const standingOf = readStandings()
+  return names.filter((name) => !standingOf(name)[options['one-tree'] ? 'isOnThisTree' : 'isCurrent'])
 }
 
 /** @throws Error if the arguments are wrong */
@@ -55,16 +71,17 @@ export function parseRequest(args: string[]) {
   if (allPhases === undefined) throw new Error(`Unknown command "${word}". Use ${Object.keys(COMMANDS).join(', ')}.`)
   checkOptions(command, values)
   const phases = phasesLeft(allPhases, command, values)
-  const leftToFullRun = command === 'ci' && !values.all && !choosesFiles ? filesOutsideGate() : []
-  const offered = filesAndChecksIn(phases).filter((name) => !leftToFullRun.includes(name))
+  const selection = command === 'ci' && !values.all && !choosesFiles ? selectForGate(values) : undefined
+  const unselected = selection ? filesOutsideGate().filter((file) => !selection.added.includes(file)) : []
+  const offered = filesAndChecksIn(phases).filter((name) => !unselected.includes(name))
   const choices = [
     shardOf(offered, values.shard),
     hasNames ? named(filesIn(allPhases), names, command) : offered,
     values.failed ? readFailed() : offered,
-    values.resume && !values.all ? offered.filter((file) => !standingOf(file).isCurrent) : offered,
+    values.resume ? withoutPass(offered, values) : offered,
   ]
   const isChosen = (name: string): boolean => choices.every((choice) => choice.includes(name))
-  return { ...values, command, phases, isChosen, leftToFullRun, repeat: Number(values.repeat), hasNames }
+  return { ...values, command, phases, isChosen, selection, repeat: Number(values.repeat), hasNames }
 }
 
 function named(files: readonly string[], names: readonly string[], command: string): string[] {
@@ -73,7 +90,7 @@ function named(files: readonly string[], names: readonly string[], command: stri
     : (file: string, name: string) => file.includes(name)
   return names.flatMap((name) => {
     // A part's name stands for its folder, because files of other parts begin with the same word.
-    const pattern = command === 'release' && Object.hasOwn(RELEASE_PARTS, name) ? `${name}/` : name
+    const pattern = command === 'release' && RELEASE_PARTS.has(name) ? `${name}/` : name
     const found = files.filter((file) => matches(file, pattern))
     if (found.length > 0) return found
     const elsewhere = TIER_NAMES.flatMap(filesOf).find((file) => file.includes(name))

@@ -1,103 +1,57 @@
-/** The parts of the release tier, and the changes that call for them. */
-import { matchesGlob } from 'node:path'
-import { changesSince, git } from './git.ts'
-import { filesOf, isInSuite, ROOT } from './tiers.ts'
+/** Finds the suites of a test file, and those that a change calls for. The parts of the release tier are suites too. */
+import { basename } from 'node:path'
+import type { Change } from './git.ts'
+import { SUITE_PATHS } from './suite-paths.ts'
+import { filesOf } from './tiers.ts'
 
-const MEMBERS = 'src/{core,controllers}/instance/**'
-const MEMBER_PODS = 'src/backends/parts/{pods,render}/**'
-const REAL_PODS = 'src/{core/dns,embedded-kubernetes/{workload-controllers,cluster-dns,control-plane/containers}}/**'
-
-/** By the name of the part's folder. A change in that folder calls for the part too. */
-export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
-  nodes: [
-    'src/core/{nodes,node-jobs,drain,placement}/**',
-    'examples/{checks/*,kubeadm/*,maintain-cronjob.yaml,managed-cluster-kubeadm.yaml}',
-    'src/controllers/{cluster,node-operation,rotation}/**',
-    'src/providers/{command,etcd,reboot,webhook}/**',
-    'src/{core,operator,cli/commands/node}/maintain/**',
-    'src/net/etcd*',
-    'deploy/rbac/{maintain,nodes,reboot}.yaml',
-  ],
-  autoscalers: [
-    'src/core/{nodes,drain,placement}/**',
-    'src/controllers/{cluster,node-operation}/**',
-    'src/{core,operator,cli/commands/node}/maintain/**',
-    'test/{assets/{karpenter,kwok},support/harness/karpenter}/**',
-  ],
-  vkobe: [
-    'src/{embedded-kubernetes/vkobe,backends/vkobe,core/sync}/**',
-    REAL_PODS,
-    'src/net/etcd*',
-    'deploy/rbac/vkobe*',
-    MEMBERS,
-    MEMBER_PODS,
-  ],
-  pools: [
-    'src/{core,controllers}/pool/**',
-    'src/migrations/**',
-    'src/http/{connect/**,listen.ts}',
-    'deploy/chart/templates/deployment.yaml',
-  ],
-  k3s: ['src/backends/k3s/**', 'src/client/load-images.ts', 'deploy/rbac/members.yaml', MEMBERS, MEMBER_PODS],
-  containers: [
-    'src/backends/embedded/{container-engine,container-node,containers}/**',
-    REAL_PODS,
-    'src/{client/load-images,net/tar}.ts',
-    'src/{core,cli/commands/node}/drill/**',
-    'src/api/{api-server-flags,kubernetes-versions,node-api}.ts',
-    'scripts/{engine,node-image}/**',
-    'deploy/node-image/**',
-    '{Dockerfile,.dockerignore}',
-  ],
-  capi: ['src/{backends,providers}/capi/**', 'src/core/nodes/replace/**', 'deploy/rbac/cluster-api*', MEMBERS],
-  velero: ['src/{backends/parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],
-  cloudstack: ['src/{providers,http}/cloudstack/**'],
-  install: [
-    '{Dockerfile,package.json,scripts/{build,release}.ts}',
-    '{bin,deploy/chart,scripts/{archive,bundle,image},src/operator}/**',
-  ],
-  vm: [
-    'src/providers/reboot/**',
-    'src/core/node-jobs/**',
-    'scripts/assets/virtual-machine.*',
-    'deploy/node-image/**',
-    'scripts/cluster/*.sh',
-  ],
-  systems: [
-    'action.yml',
-    'action/**',
-    'src/{http/auth/oidc,client/login}/**',
-    'src/cli/{processes/run-child,leases/show-lease}.ts',
-    'scripts/archive/**',
-  ],
-  envtest: ['src/embedded-kubernetes/{envtest,control-plane}/**'],
-  clients: ['src/embedded-kubernetes/control-plane/**', 'src/http/{auth,connect,leases}/**'],
-  recordings: ['test/integration/control-plane/{cel,rbac}-*'],
-  access: ['src/http/server/**'],
+export interface Suite {
+  readonly name: string
+  /** Reports whether a path is one of the suite's test files or helpers. */
+  readonly has: (path: string) => boolean
+  /** Reports whether a change of a path concerns all of the suite's files. A fix to one of them leaves the others alone. */
+  readonly guards: (path: string) => boolean
 }
 
-export const filesOfPart = (part: string): string[] => filesOf('release').filter((file) => isInSuite(file, `${part}/`))
+const GLOB_SYNTAX: Readonly<Record<string, string>> = {
+  '**': '.*',
+  '*': '[^/]*',
+  '{': '(?:',
+  ',': '|',
+  '}': ')',
+  '.': '\\.',
+}
 
-/** `matchesGlob` compiles its pattern at every call, and an old pass has thousands of changed paths. */
-const matches = (path: string, pattern: string): boolean =>
-  path.startsWith(pattern.replace(/[*{].*/, '')) && matchesGlob(path, pattern)
+/** `matchesGlob` compiles its pattern at every call, which is too slow for every pattern and every file of the repository. */
+export function globMatcher(globs: readonly string[]): (path: string) => boolean {
+  const pattern = new RegExp(
+    `^${`{${globs.join()}}`.replace(/\*\*|[*{,}.]/g, (token) => GLOB_SYNTAX[token] ?? token)}$`,
+  )
+  return (path) => pattern.test(path)
+}
 
-export const callsFor = (part: string, path: string): boolean =>
-  (path.startsWith('test/release/') && isInSuite(path, `${part}/`)) ||
-  (RELEASE_PARTS[part] ?? []).some((pattern) => matches(path, pattern))
+export const SUITES: readonly Suite[] = Object.entries(SUITE_PATHS).map(([name, paths]) => {
+  const has = globMatcher([`test/${name}{.test.ts,/**}`])
+  const isListed = globMatcher(paths)
+  return { name, has, guards: (path) => (has(path) ? !path.endsWith('.test.ts') : isListed(path)) }
+})
+
+export const suitesOf = (file: string): Suite[] => SUITES.filter(({ has }) => has(file))
+
+/** By the name of the part's folder. */
+export const RELEASE_PARTS: ReadonlyMap<string, Suite> = new Map(
+  SUITES.filter(({ name }) => name.startsWith('release/')).map((suite) => [basename(suite.name), suite]),
+)
+
+export const filesOfPart = (part: string): string[] =>
+  filesOf('release').filter((file) => RELEASE_PARTS.get(part)?.has(file))
 
 export const partsFor = (changed: readonly string[]): string[] =>
-  Object.keys(RELEASE_PARTS).filter((part) => changed.some((path) => callsFor(part, path)))
+  [...RELEASE_PARTS].filter(([, { has, guards }]) => changed.some(has) || changed.some(guards)).map(([part]) => part)
 
-/** Without `since`, the changes are those that the remote lacks, or else those of the last commit. */
-export function releaseAdvice(since?: string, cwd = ROOT): string {
-  const changesAfter = (commit: string): string[] | undefined =>
-    changesSince(git(['merge-base', commit, 'HEAD'], cwd)?.[0] ?? commit, cwd)
-  const base = since ?? (changesAfter('origin/HEAD')?.length ? 'origin/HEAD' : 'HEAD~1')
-  const changed = changesAfter(base)
-  if (changed === undefined)
+export function releaseAdvice({ base, paths }: Change): string {
+  if (paths === undefined)
     return `Git cannot compare with ${base}, so it is unknown which release tests to run. Name a commit with --since.`
-  const parts = partsFor(changed)
+  const parts = partsFor(paths)
   const tests = parts.length === 0 ? 'no release tests' : `\`npm run test:release -- ${parts.join(' ')}\``
   return `The changes since ${base} call for ${tests}.`
 }

@@ -1,11 +1,14 @@
 /** The end of a run's log. */
 
 import { plural } from '../../src/base/plural.ts'
+import { latestChange } from './git.ts'
 import type { Run } from './history.ts'
-import { fullRunName, releaseStandings, standingOf } from './passes.ts'
+import { fullRunStanding, releaseStandings } from './passes.ts'
+import { ciPhases, filesAndChecksIn } from './phases.ts'
 import type { Result } from './reporter.ts'
 import type { Request } from './request.ts'
 import { flakyNotices } from './second-chance.ts'
+import type { Selection } from './selection.ts'
 import { acceptedSkips, explainSkip, toolsOf } from './skips.ts'
 import { releaseAdvice } from './suites.ts'
 
@@ -31,11 +34,26 @@ function printSlowest(results: readonly Result[]): void {
     console.log(`${column(seconds)}${column(cpuSeconds)}  ${name}`)
 }
 
-function printNotices({ command, since, leftToFullRun }: Request): void {
-  if (leftToFullRun.length > 0)
-    console.log(`The gate left ${plural(leftToFullRun.length, 'file')} to \`.ci/run --all\`.`)
-  if (command === 'ci') console.log(`The full run ${standingOf(fullRunName()).text}.`)
-  if (command === 'ci') console.log(releaseAdvice(since))
+function printSelection({ added, leftOut, seconds }: Selection): void {
+  const print = (heading: string, files: readonly string[]): void => console.log([heading, ...files].join('\n  '))
+  print(
+    `The gate adds ${plural(added.length, 'file')} without a current pass to its fixed set, for an estimated ${seconds} s in all.`,
+    added,
+  )
+  if (leftOut.length > 0)
+    print(`It has no room for ${plural(leftOut.length, 'more file')}, which \`.ci/run --all --resume\` runs:`, leftOut)
+}
+
+/** Prints what `--list` shows. For the gate, that is what it adds to its fixed set. */
+export function printChoice({ selection, phases, isChosen, shard }: Request): void {
+  if (selection && shard === undefined) printSelection(selection)
+  else for (const name of filesAndChecksIn(phases).filter(isChosen)) console.log(name)
+}
+
+function printNotices({ command, since, selection }: Request): void {
+  if (selection) printSelection(selection)
+  if (command === 'ci') console.log(fullRunStanding(filesAndChecksIn(ciPhases())))
+  if (command === 'ci') console.log(releaseAdvice(latestChange(since)))
   if (command === 'release') console.log(releaseStandings())
   for (const notice of flakyNotices()) console.log(`\n${notice}`)
 }

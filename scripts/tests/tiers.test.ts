@@ -2,7 +2,7 @@ import { globSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { NODE, run } from '../../test/support/run.ts'
 import { GATE_CHECKS, QUICK_CHECKS } from './checks.ts'
-import { LEFT_TO_THE_FULL_RUN, LEFT_TO_THE_GATE, SLOW_GATE_FILES } from './gate.ts'
+import { LEFT_TO_THE_GATE, RUN_WHEN_CALLED_FOR, SLOW_GATE_FILES } from './gate.ts'
 import { filesAndChecksIn } from './phases.ts'
 import { parseRequest } from './request.ts'
 import { explainSkip, toolsOf } from './skips.ts'
@@ -30,9 +30,9 @@ describe('tiers', () => {
     expect(() => chosen('ci --shard=3/2')).toThrow('use the form 2/4')
   })
 
-  test('the gate has every check, the quick tiers and the listed files once, also in shards beside npm test', () => {
-    const quick = QUICK_TIERS.flatMap(filesOf).filter((file) => !LEFT_TO_THE_FULL_RUN.includes(file))
-    const gate = [...checks, ...quick, ...SLOW_GATE_FILES].sort()
+  test('the gate has every check, the quick tiers, the listed files and the selected ones once, also in shards beside npm test', () => {
+    const quick = QUICK_TIERS.flatMap(filesOf).filter((file) => !RUN_WHEN_CALLED_FOR.includes(file))
+    const gate = [...checks, ...quick, ...SLOW_GATE_FILES, ...parseRequest(['ci']).selection!.added].sort()
     expect(chosen('test', 'ci --after-npm-test')).toEqual(gate)
     expect(chosen('test', 'ci --shard=1/2', 'ci --shard=2/2')).toEqual(gate)
     expect(gate).toEqual(expect.arrayContaining(filesOf('e2e').filter((file) => isInSuite(file, 'upgrading/'))))

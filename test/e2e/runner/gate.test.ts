@@ -17,6 +17,7 @@ import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { actionlintPath } from '../../../scripts/assets/actionlint.ts'
 import { sharedCache } from '../../../scripts/assets/cache.ts'
+import { noTimes } from '../../../scripts/tests/times.ts'
 import { needs } from '../../support/needs.ts'
 import { NODE, ok, ROOT, run, until } from '../../support/run.ts'
 
@@ -61,7 +62,7 @@ async function createRepository(files: Record<string, string>, inGate = Object.k
   const gate = JSON.stringify(inGate.map((name) => `test/${name}.test.ts`))
   write(
     'scripts/tests/gate.ts',
-    `export const SLOW_GATE_FILES = ${gate}, LEFT_TO_THE_GATE = [], LEFT_TO_THE_FULL_RUN = []`,
+    `export const SLOW_GATE_FILES = ${gate}, LEFT_TO_THE_GATE = [], RUN_WHEN_CALLED_FOR = []`,
   )
   const counter = (name: string) => join(dir, '.cache', name.replaceAll('/', '-'))
   for (const [name, tests] of Object.entries(files))
@@ -182,7 +183,7 @@ test('--failed runs the files of an interrupted run', async () => {
 
 test('the release tier resumes with the files that failed or whose paths changed', async () => {
   const { dir, command, runs, write, commit } = await createRepository({
-    'release/k3s/a': PASSES,
+    'release/backends/k3s/a': PASSES,
     'release/capi/a': WRONG,
     'release/capi/b': PASSES,
   })
@@ -202,7 +203,7 @@ test('the release tier resumes with the files that failed or whose paths changed
 })
 
 test('a recorded pass survives a new history, and counts only while its inputs have the same content', async () => {
-  const { dir, command, runs, write, commit } = await createRepository({ 'release/k3s/a': PASSES })
+  const { dir, command, runs, write, commit } = await createRepository({ 'release/backends/k3s/a': PASSES })
   await command('release')
   rmSync(join(dir, '.git'), { recursive: true })
   write('unrelated.txt', '')
@@ -219,24 +220,56 @@ test('a recorded pass survives a new history, and counts only while its inputs h
 
 test('an unhandled error records no file of its release part', async () => {
   const rejects = `test('t', () => { Promise.reject(new Error('lost')) })`
-  const { command } = await createRepository({ 'release/k3s/a': PASSES, 'release/k3s/b': rejects })
+  const { command } = await createRepository({ 'release/backends/k3s/a': PASSES, 'release/backends/k3s/b': rejects })
   const log = expect.stringContaining('k3s         has 2 of 2 files left')
   expect(await command('release')).toMatchObject({ code: 1, log })
 })
 
-test('the gate counts what it leaves out, and a full run is recorded once all of its shards have passed', async () => {
-  const { ci, runs, write } = await createRepository({ 'e2e/a': PASSES, 'e2e/b': WRONG }, ['e2e/a'])
-  expect((await ci()).log).toContain('The gate left 1 file to `.ci/run --all`.\nThe full run has no recorded pass.')
-  expect(runs()).toEqual([1, 0])
-  const unrecorded = expect.stringContaining('has no recorded pass')
-  expect(await ci('--all')).toMatchObject({ code: 1, log: unrecorded })
-  expect(await ci('--all', '--failed')).toMatchObject({ code: 0, log: unrecorded })
-  expect(await ci('--all', '--shard=1/2')).toMatchObject({ code: 0, log: unrecorded })
-  expect((await ci('--all', '--shard=2/2')).log).toContain('The full run has passed, and is unchanged.')
-  expect((await ci('--all', '--resume')).code).toBe(0)
-  expect(runs()).toEqual([3, 3])
-  write('anything.txt', '')
-  expect((await ci('--all', '--resume')).log).toContain('is not recorded, because its paths have uncommitted changes')
+test('the gate adds what has changed since its pass, names what does not fit, and leaves the checkout clean', async () => {
+  const files = { 'e2e/a': PASSES, 'e2e/page/a': PASSES, 'e2e/page/long': PASSES, 'e2e/runner/a': PASSES }
+  const { dir, ci, runs, write, commit } = await createRepository(files, ['e2e/a'])
+  write('scripts/tests/times.json', JSON.stringify({ ...noTimes(), files: { 'test/e2e/page/long.test.ts': [2700] } }))
+  await ci('--all')
+  expect((await ci('--list')).log).toMatch(/^The gate adds 0 files .*\n$/)
+  write('src/page/app.tsx', '')
+  rmSync(join(dir, '.git'), { recursive: true })
+  await commit()
+  const { code, log } = await ci()
+  expect({ code, runs: runs() }, log).toEqual({ code: 0, runs: [2, 2, 1, 1] })
+  expect(log).toMatch(/no room for 1 more file.*\n {2}test\/e2e\/page\/long.test.ts\n/)
+  expect(await ok('git', ['status', '--porcelain'], { cwd: dir })).toBe('')
+  write('scripts/tests/new.ts', '')
+  expect((await ci('--list')).log).toMatch(/^The gate adds 2 files .*\n {2}test\/e2e\/runner\/a.test.ts\n/)
+})
+
+test('the full run resumes with the files that lack a current pass, and has passed once all have on one tree', async () => {
+  const files = { 'e2e/page/a': PASSES, 'e2e/page/b': WRONG, 'e2e/pools/a': PASSES }
+  const { ci, runs, write, commit } = await createRepository(files, [])
+  const resume = async (...args: string[]) => (await ci('--all', '--resume', ...args)).log
+  const hasPassed = 'The full run has passed on this tree.'
+  expect(await ci('--all')).toMatchObject({
+    code: 1,
+    log: expect.stringContaining('1 lack a current pass, and 1 a pass'),
+  })
+  expect(await resume()).toContain(hasPassed)
+  expect(await resume()).toContain('No test of this command is left to run.')
+  expect(runs()).toEqual([1, 2, 1])
+  write('src/core/pool/new.ts', '')
+  expect(await resume()).toContain('No pass is recorded for test/e2e/pools/a.test.ts')
+  await commit()
+  expect(await resume()).toContain('0 lack a current pass, and 2 a pass on this tree')
+  expect(runs()).toEqual([1, 2, 3])
+  expect(await resume('--one-tree', '--shard=1/2')).not.toContain(hasPassed)
+  expect(await resume('--one-tree', '--shard=2/2')).toContain(hasPassed)
+  expect(runs()).toEqual([2, 3, 3])
+})
+
+test('the full run records a file that passes its second chance, and forgets one that fails', async () => {
+  const second = `test('t', () => expect(isFirst).toBe(true))`
+  const { ci } = await createRepository({ 'e2e/a': WAITS, 'e2e/b': second })
+  expect((await ci('--all')).log).toContain('The full run has passed on this tree.')
+  await ci('--all', 'e2e/b')
+  expect((await ci('--all', '--resume', '--list')).log).toBe('test/e2e/b.test.ts\n')
 })
 
 test('npm test prints progress and failures but no passed test, and the time of one file can be renewed', async () => {
