@@ -238,8 +238,7 @@ export function followClient(inner: KubeClient, clock: Clock, changed: () => voi
   const listeners = new Set<LapseListener>()
   const shared = { inner, clock, listeners, changed, idleLimit: new IdleLimit(clock) }
   const watch: KubeClient['watch'] = (type, options) => {
-    const followed = watches.get(cacheKey(type, options)) ?? new FollowedWatch(type, shared)
-    watches.set(cacheKey(type, options), followed)
+    const followed = watches.getOrInsertComputed(cacheKey(type, options), () => new FollowedWatch(type, shared))
     return followed.run(type, options)
   }
   let pageAt = Number.NEGATIVE_INFINITY

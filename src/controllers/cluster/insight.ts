@@ -79,8 +79,7 @@ async function waitForCacheSync(
 ): Promise<void> {
   try {
     const session = await sessions.of(cluster)
-    const until = deadlines.get(session) ?? clock.monotonic() + CACHE_SYNC_MS
-    deadlines.set(session, until)
+    const until = deadlines.getOrInsertComputed(session, () => clock.monotonic() + CACHE_SYNC_MS)
     const left = until - clock.monotonic()
     if (!session.isCurrent() && left > 0)
       await currentWithin(left, { sessions, clock, session, key: objectKey(cluster) })

@@ -34,15 +34,13 @@ export function createInstanceMemories(clock: Clock): InstanceMemories {
   const known = new Map<string, InstanceMemory>()
   return {
     of(uid) {
-      const memory = known.get(uid) ?? {
+      return known.getOrInsertComputed(uid, () => ({
         evidence: {},
         changes: 0,
         released: false,
         goneLease: undefined,
         watchingSince: clock.now(),
-      }
-      known.set(uid, memory)
-      return memory
+      }))
     },
     memberChanged(uid) {
       const memory = known.get(uid)

@@ -281,8 +281,7 @@ export class Binder {
       if (grant.kind !== 'granted') return grant.kind === 'refused' ? 0 : undefined
       const cap = grant.maxConcurrentLeases
       const key = `${cap} ${ownerOf(lease)}`
-      if (!known.has(key)) known.set(key, this.#heldByOthers(lease, cap))
-      const held = known.get(key)
+      const held = known.getOrInsertComputed(key, () => this.#heldByOthers(lease, cap))
       return held === undefined ? undefined : Math.max(0, cap - held)
     }
   }

@@ -56,13 +56,10 @@ export class TeamPlaces {
     if (pool === undefined || limit === undefined) return undefined
     const known = new Map<string, { readonly room: number; readonly takers: ReadonlySet<string> }>()
     return (lease) => {
-      const team = teamOf(lease)
-      let counted = known.get(team)
-      if (counted === undefined) {
+      const counted = known.getOrInsertComputed(teamOf(lease), () => {
         const { used, chosen, takers } = this.#count(pool, lease)
-        counted = { room: limit - used - chosen.length, takers }
-        known.set(team, counted)
-      }
+        return { room: limit - used - chosen.length, takers }
+      })
       return counted.takers.has(lease.metadata.uid) ? undefined : counted.room
     }
   }

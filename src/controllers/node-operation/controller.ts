@@ -61,8 +61,7 @@ export function createOperationController(deps: ControllerDeps, statusIntervalMs
     const cluster = deps.caches.clusters.get(operation.metadata.namespace, operation.spec.clusterRef.name)
     if (cluster === undefined) return await withoutCluster(deps, operation)
     if (!isOpen(operation) && lockOf(cluster)?.uid !== operation.metadata.uid) return {}
-    const memory = memories.get(key) ?? createMemory(deps, refusals.get(key))
-    memories.set(key, memory)
+    const memory = memories.getOrInsertComputed(key, () => createMemory(deps, refusals.get(key)))
     refusals.set(key, memory.refusals)
     const view = await observeOperation(deps, memory, { operation, cluster })
     const preview = await previews.of(view)

@@ -75,8 +75,7 @@ export class HookJobs {
 
   #isFinal(key: string, error: KubeError): boolean {
     const now = this.#clock.monotonic()
-    const since = this.#failingSince.get(key) ?? now
-    this.#failingSince.set(key, since)
+    const since = this.#failingSince.getOrInsert(key, now)
     return isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound') || now - since >= PROVIDER_PATIENCE_MS
   }
 }

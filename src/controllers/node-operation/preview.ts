@@ -107,8 +107,7 @@ export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): 
       const facts = factsAtStart(view, deps.clock.now())
       if (facts === undefined || session === undefined) return { notes: [] }
       const uid = view.observed.operation.metadata.uid
-      const preview = made.get(uid) ?? previewRun(deps, facts, session)
-      made.set(uid, preview)
+      const preview = made.getOrInsertComputed(uid, () => previewRun(deps, facts, session))
       try {
         return await preview
       } catch (error) {

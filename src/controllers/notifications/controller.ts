@@ -43,8 +43,7 @@ export function createNotificationController(deps: ControllerDeps): Controller {
       await storeOutbox(client, ref, await getOutboxMap(client, ref), undefined)
       return forget(key)
     }
-    const attempts = attemptsByCluster.get(key) ?? new Map<string, Attempt>()
-    attemptsByCluster.set(key, attempts)
+    const attempts = attemptsByCluster.getOrInsert(key, new Map<string, Attempt>())
     const plan = await updateOutbox(deps, cluster, ref, attempts)
     notes.publish(cluster, plan.notes)
     for (const send of plan.actions) deliver(ref, send, attempts, signal)

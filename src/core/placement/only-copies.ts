@@ -189,10 +189,9 @@ type NodeFinder = (term: NodeSelectorTerm, byIdentity: boolean) => readonly stri
 function createNodeFinder(nodes: readonly PlacementNode[]): NodeFinder {
   const byKey = new Map<string, Map<string | undefined, PlacementNode[]>>()
   const withValues = (key: string, values: readonly string[] = []): PlacementNode[] => {
-    const byValue =
-      byKey.get(key) ??
-      Map.groupBy(nodes, ({ metadata }) => (key === NAME_FIELD ? metadata.name : metadata.labels?.[key]))
-    byKey.set(key, byValue)
+    const byValue = byKey.getOrInsertComputed(key, () =>
+      Map.groupBy(nodes, ({ metadata }) => (key === NAME_FIELD ? metadata.name : metadata.labels?.[key])),
+    )
     return values.flatMap((value) => byValue.get(value) ?? [])
   }
   const find: NodeFinder = (term, byIdentity) => {
@@ -208,8 +207,6 @@ function createNodeFinder(nodes: readonly PlacementNode[]): NodeFinder {
   const found = new Map<string, readonly string[]>()
   return (term, byIdentity) => {
     const key = JSON.stringify([term, byIdentity])
-    const names = found.get(key) ?? find(term, byIdentity)
-    found.set(key, names)
-    return names
+    return found.getOrInsertComputed(key, () => find(term, byIdentity))
   }
 }

@@ -96,13 +96,10 @@ export function createManager(options: ManagerOptions): Manager {
 /** Creates Event recorders on demand, one for each component that reports Events. */
 function createRecorders({ client, clock = systemClock, log = silentLog }: ManagerOptions) {
   const recorders = new Map<string, EventRecorder>()
-  const of = (component: string): EventRecorder => {
-    const known = recorders.get(component)
-    if (known !== undefined) return known
-    const made = createEventRecorder({ client, component, instance: component, clock, log })
-    recorders.set(component, made)
-    return made
-  }
+  const of = (component: string): EventRecorder =>
+    recorders.getOrInsertComputed(component, () =>
+      createEventRecorder({ client, component, instance: component, clock, log }),
+    )
   const close = async (): Promise<void> => {
     await Promise.all([...recorders.values()].map((recorder) => recorder.flush(1_000)))
     for (const recorder of recorders.values()) recorder.close()

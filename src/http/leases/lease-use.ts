@@ -48,8 +48,7 @@ export function createLeaseUse(deps: LeaseUseDeps): LeaseUse {
   return {
     begin(name) {
       collectByUse(deps, name)
-      const lease = used.get(name) ?? new UsedLease(deps, name, () => forget(name))
-      used.set(name, lease)
+      const lease = used.getOrInsertComputed(name, () => new UsedLease(deps, name, () => forget(name)))
       return lease.begin()
     },
     async close() {

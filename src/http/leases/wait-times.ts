@@ -33,11 +33,8 @@ export function createWaitTimes(
   // The UIDs of the existing leases and instances that have already given a sample, so that none is counted twice.
   const counted = new Set<string>()
   const isOurs = isSameNamespace(namespace)
-  const measured = (pool: string): PoolSamples => {
-    const known = pools.get(pool) ?? { creations: [], holds: [], members: new Map() }
-    pools.set(pool, known)
-    return known
-  }
+  const measured = (pool: string): PoolSamples =>
+    pools.getOrInsertComputed(pool, () => ({ creations: [], holds: [], members: new Map() }))
   const count = (uid: string | undefined, into: number[], took: number | undefined): void => {
     if (uid === undefined || took === undefined || took < 0 || counted.has(uid)) return
     counted.add(uid)

@@ -54,8 +54,7 @@ export function createFeeds(deps: Deps): Feeds {
   const feeds = new Map<string, Running>()
   return {
     join(key, open, onChange) {
-      const feed = feeds.get(key) ?? start(deps, key, open())
-      feeds.set(key, feed)
+      const feed = feeds.getOrInsertComputed(key, () => start(deps, key, open()))
       feed.readers.add(onChange)
       return {
         entries: () => feed.entries,

@@ -10,8 +10,7 @@ export function createNameSignals(): NameSignals {
   const anyListeners = new Set<(name: string) => void>()
   return {
     on(name, listener) {
-      const set = listeners.get(name) ?? new Set()
-      listeners.set(name, set.add(listener))
+      const set = listeners.getOrInsert(name, new Set()).add(listener)
       return () => {
         set.delete(listener)
         if (set.size === 0 && listeners.get(name) === set) listeners.delete(name)

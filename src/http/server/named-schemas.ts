@@ -21,10 +21,9 @@ export function withNamedSchemas<T extends Document>(document: T): T {
     const { title, ...schema } = value
     // A field may be called `title` too, but its value is then a schema.
     if (typeof title !== 'string') return value
-    const first = named.get(title) ?? schema
+    const first = named.getOrInsert(title, schema)
     if (!isDeepStrictEqual({ ...first, description: '' }, { ...schema, description: '' }))
       throw new Error(`two different schemas have the title ${title}`)
-    named.set(title, first)
     const { description } = schema
     return { $ref: `${PREFIX}${title}`, ...(description === first['description'] ? {} : { description }) }
   })

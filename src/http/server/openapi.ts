@@ -69,12 +69,8 @@ const OPENAPI_SCHEMA: FastifySchema = {
  * added to every route that can answer `unauthorized`, because any caller can have too many requests open.
  */
 export function errorResponses(...reasons: ApiErrorReason[]): Record<number, object> {
-  const byStatus = new Map<number, ApiErrorReason[]>()
   const shared: ApiErrorReason[] = reasons.includes('unauthorized') ? ['server_busy'] : []
-  for (const reason of new Set([...reasons, ...shared])) {
-    const { status } = API_ERRORS[reason]
-    byStatus.set(status, [...(byStatus.get(status) ?? []), reason])
-  }
+  const byStatus = Map.groupBy(new Set([...reasons, ...shared]), (reason) => API_ERRORS[reason].status)
   return Object.fromEntries(
     [...byStatus].map(([status, group]) => [
       status,

@@ -141,8 +141,7 @@ class OwnerExpectations implements Expectations {
   #record(owner: string, change: Expectation['change'], object: ExpectedObject): void {
     const { kind, namespace, name, uid } = object
     if (this.#caches[kind] === undefined) throw new RangeError(`expectations have no cache for the kind ${kind}`)
-    const entries = this.#owners.get(owner) ?? new Map<string, Expectation>()
-    this.#owners.set(owner, entries)
+    const entries = this.#owners.getOrInsert(owner, new Map<string, Expectation>())
     const deadline = this.#clock.monotonic() + this.#timeoutMs
     entries.set(entryKey(object), { change, kind, namespace, name, uid, deadline })
   }

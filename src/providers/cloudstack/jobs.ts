@@ -59,10 +59,9 @@ export class Jobs {
 
   /** Submits a job for a whole cluster. The calls for all of its VMs may ask for it at the same time, and then share one submission. */
   submitOnce(cloud: CloudStackClient, command: string, id: string): Promise<Job> {
-    const job =
-      this.#submitting.get(id) ?? this.submit(cloud, id, command, { id }).finally(() => this.#submitting.delete(id))
-    this.#submitting.set(id, job)
-    return job
+    return this.#submitting.getOrInsertComputed(id, () =>
+      this.submit(cloud, id, command, { id }).finally(() => this.#submitting.delete(id)),
+    )
   }
 
   track(vmId: string, job: Job): Job {

@@ -200,9 +200,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
   }
 
   function recordLease(key: string, lease: CoordinationLease | undefined): CoordinationLease[] {
-    const seen = seenLeases.get(key) ?? []
+    const seen = seenLeases.getOrInsert(key, [])
     if (lease?.spec?.renewTime && lease.spec.renewTime !== seen.at(-1)?.spec?.renewTime) seen.push(lease)
-    seenLeases.set(key, seen)
     return seen
   }
 

@@ -106,10 +106,9 @@ function createReads(deps: ProviderDeps): Pick<Provider, 'listMachines' | 'etcdH
   }
   const controlsOf = async (cluster: ClusterTarget) => controls.get(cluster.uid) ?? (await listMachines(cluster))
   const health = async (cluster: ClusterTarget) => {
-    const response =
-      pendingHealth.get(cluster.uid) ??
-      callWebhook(deps, cluster, { action: 'health' }).finally(() => pendingHealth.delete(cluster.uid))
-    pendingHealth.set(cluster.uid, response)
+    const response = pendingHealth.getOrInsertComputed(cluster.uid, () =>
+      callWebhook(deps, cluster, { action: 'health' }).finally(() => pendingHealth.delete(cluster.uid)),
+    )
     return parseHealth(await response)
   }
   return {

@@ -28,8 +28,7 @@ export function createRemovals(control: MemberControl): Removals {
   const endProcess = async (folder: MemberFolder, record: MemberRecord): Promise<readonly string[]> => {
     if (!isLaunched(record)) return []
     const now = control.clock.monotonic()
-    const asked = askedAt.get(record.name) ?? now
-    askedAt.set(record.name, asked)
+    const asked = askedAt.getOrInsert(record.name, now)
     const left = await control.runners[record.isolation].stop(folder, record, now - asked >= killAfterMs)
     if (left.length === 0) askedAt.delete(record.name)
     else control.wakeups.after(record.name, Math.max(asked + killAfterMs - now, lookAgainMs))

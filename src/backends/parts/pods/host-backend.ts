@@ -37,8 +37,7 @@ export function createHostBackend(driver: HostDriver, options: HostBackendOption
   }
   const memberOf = (target: MemberTarget): HostMember => {
     const name = driver.namespaceOf(target)
-    const host = namespaces.get(name) ?? new HostNamespace({ ...options, kinds }, name, notify)
-    namespaces.set(name, host)
+    const host = namespaces.getOrInsertComputed(name, () => new HostNamespace({ ...options, kinds }, name, notify))
     return { driver, target, host, clock, log, inCluster, resolvers }
   }
   return {

@@ -92,11 +92,11 @@ export function createMemberSetup(deps: MemberSetupDeps): MemberSetup {
     },
     deadline: deps.clock.monotonic() + CHECK_BUDGET_MS,
   })
-  const memberOf = (uid: string): Member => {
-    const member = members.get(uid) ?? { session: createGuestSession(), watch: createStartWatch(deps.clock) }
-    members.set(uid, member)
-    return member
-  }
+  const memberOf = (uid: string): Member =>
+    members.getOrInsertComputed(uid, () => ({
+      session: createGuestSession(),
+      watch: createStartWatch(deps.clock),
+    }))
   const start = (member: Member, request: SetupRequest): Promise<Outcome> => {
     const running = runSetup(member.session, request, contextOf).finally(() => {
       member.running = undefined

@@ -89,8 +89,7 @@ export class AdmissionChain {
   }
 
   async #loadPlugin(entry: PluginEntry): Promise<Plugin> {
-    const loading = this.#loading.get(entry) ?? entry.load(this.#host)
-    this.#loading.set(entry, loading)
+    const loading = this.#loading.getOrInsertComputed(entry, () => entry.load(this.#host))
     try {
       const plugin = await loading
       this.#plugins.set(entry, plugin)

@@ -70,8 +70,7 @@ export class Comparisons {
 
   in(apiVersion: string): Comparison | undefined {
     if (apiVersion === this.#write.apiVersion) return this.own
-    if (!this.#others.has(apiVersion)) this.#others.set(apiVersion, this.#compare(apiVersion))
-    return this.#others.get(apiVersion)
+    return this.#others.getOrInsertComputed(apiVersion, () => this.#compare(apiVersion))
   }
 
   #compare(apiVersion: string): Comparison | undefined {

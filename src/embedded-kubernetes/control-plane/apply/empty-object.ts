@@ -18,9 +18,7 @@ export function emptyObject(definition: ResourceDefinition): JsonObject {
   const typeMeta = { apiVersion: apiVersionOf(group, version), kind }
   if (definition.origin === 'custom') return typeMeta
   const schema = definition.schema()
-  const made = known.get(schema) ?? { ...zeroOf(schema, definition.resolve), ...typeMeta }
-  known.set(schema, made)
-  return made
+  return known.getOrInsertComputed(schema, () => ({ ...zeroOf(schema, definition.resolve), ...typeMeta }))
 }
 
 function zeroOf(schema: Schema, resolve: ResolveRef): JsonObject {

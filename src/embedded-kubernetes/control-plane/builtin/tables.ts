@@ -42,11 +42,8 @@ const files = new Map<string, unknown>()
 
 /** Returns the parsed content of a JSON file in `generated/`. Each file is read only once. */
 export function generated<T>(name: string): T {
-  const known = files.get(name)
-  if (known !== undefined) return known as T
-  const content: unknown = JSON.parse(readFileSync(new URL(`../generated/${name}`, import.meta.url), 'utf8'))
-  files.set(name, content)
-  return content as T
+  const read = (): unknown => JSON.parse(readFileSync(new URL(`../generated/${name}`, import.meta.url), 'utf8'))
+  return files.getOrInsertComputed(name, read) as T
 }
 
 export const resourceTable = (): ResourceTable => generated<ResourceTable>('resources.json')

@@ -57,9 +57,7 @@ export class OwnerGraph {
   }
 
   #add(uid: string, address: Address): void {
-    const known = this.#dependents.get(uid)
-    if (known === undefined) this.#dependents.set(uid, new Set([address]))
-    else known.add(address)
+    this.#dependents.getOrInsert(uid, new Set()).add(address)
   }
 
   #remove(uid: string, address: Address): void {

@@ -27,9 +27,7 @@ const bodies = new WeakMap<IncomingMessage, Promise<Buffer>>()
  * @throws ApiError 413 if it exceeds `limit`, and 400 if the client disconnects before it is complete.
  */
 export function readBody(http: IncomingMessage, limit = BODY_LIMIT_BYTES): Promise<Buffer> {
-  const body = bodies.get(http) ?? receive(http, limit)
-  bodies.set(http, body)
-  return body
+  return bodies.getOrInsertComputed(http, () => receive(http, limit))
 }
 
 function receive(http: IncomingMessage, limit: number): Promise<Buffer> {

@@ -44,11 +44,7 @@ export function openapiDocument(path: string, definitions: readonly ResourceDefi
   const own = members.get(path)
   if (own === undefined) return undefined
   const store = own.every(({ origin }) => origin === 'builtin') ? builtinDocuments : built
-  const known = store.get(path)
-  if (known !== undefined) return known
-  const document = JSON.stringify(buildDocument(own))
-  store.set(path, document)
-  return document
+  return store.getOrInsertComputed(path, () => JSON.stringify(buildDocument(own)))
 }
 
 /** Returns the hash that the `/openapi/v3` index lists for the document at `path`. */

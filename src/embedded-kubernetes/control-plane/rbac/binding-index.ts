@@ -71,11 +71,8 @@ export class BindingIndex {
     const entries = this.#store.collection(across ? CLUSTER_BINDINGS : BINDINGS).entries(across ? '' : `${namespace}/`)
     for (const { object } of entries) {
       const binding = readBinding(object, namespace)
-      for (const key of new Set(binding.subjects.map((subject) => subject.key))) {
-        const known = index.get(key)
-        if (known === undefined) index.set(key, [binding])
-        else known.push(binding)
-      }
+      for (const key of new Set(binding.subjects.map((subject) => subject.key)))
+        index.getOrInsert(key, []).push(binding)
     }
     return index
   }

@@ -57,9 +57,7 @@ export function describeGrains(grains: readonly Grain[]): string[] {
   for (const grain of grains) {
     const { verb, ...where } = grain
     const key = grain.url === undefined ? JSON.stringify(where) : JSON.stringify(grain)
-    const line = lines.get(key)
-    if (line === undefined) lines.set(key, { grain, verbs: [verb] })
-    else line.verbs.push(verb)
+    lines.getOrInsert(key, { grain, verbs: [] }).verbs.push(verb)
   }
   const texts = [...lines.values()].map(({ grain, verbs }) => describe(grain, verbs))
   return [...new Set(texts)].sort()

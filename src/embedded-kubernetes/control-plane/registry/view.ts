@@ -96,8 +96,7 @@ export function needsWebhook({ conversionWebhook, group, version }: ResourceDefi
  * is pruned and defaulted in place.
  */
 export function rememberView(definition: ResourceDefinition, entry: Entry, object: StoredObject): void {
-  const known = fromWebhook.get(entry) ?? new Map<string, Entry>()
-  fromWebhook.set(entry, known.set(definition.version, converted(entry, normalised(definition, object))))
+  fromWebhook.getOrInsert(entry, new Map()).set(definition.version, converted(entry, normalised(definition, object)))
 }
 
 /** Returns the object that was just stored as `entry`, in the version in which it was written. */

@@ -84,8 +84,7 @@ function oneAtATime(serve: Serve): Serve {
   const waiting = new WeakMap<Socket, Set<ServerResponse>>()
   return (request, response) => {
     if (response.socket !== null) return serve(request, response)
-    const queue = waiting.get(request.socket) ?? new Set()
-    waiting.set(request.socket, queue.add(response))
+    const queue = waiting.getOrInsert(request.socket, new Set()).add(response)
     if (queue.size > MAX_PIPELINED) request.socket.destroy()
     response.once('socket', () => {
       queue.delete(response)

@@ -152,12 +152,7 @@ export class Store {
 
   /** Registers a listener for the events of one resource, which it gets in order. Returns a function that unregisters it. */
   watch(resource: string, watcher: StoreListener): () => void {
-    let watchers = this.#watchers.get(resource)
-    if (watchers === undefined) {
-      watchers = new Set()
-      this.#watchers.set(resource, watchers)
-    }
-    const set = watchers.add(watcher)
+    const set = this.#watchers.getOrInsert(resource, new Set()).add(watcher)
     return () => set.delete(watcher)
   }
 

@@ -71,8 +71,9 @@ export function createSide(
     cache<T extends KubeObject>(type: ResourceType<T>): Informer<T> {
       const key = `${type.group}/${type.plural}`
       const scope = type.namespaced && namespace !== undefined ? { namespace } : {}
-      if (!caches.has(key)) caches.set(key, createInformer<KubeObject>(client, type, { ...scope, clock, log }))
-      return caches.get(key) as Informer<T>
+      return caches.getOrInsertComputed(key, () =>
+        createInformer<KubeObject>(client, type, { ...scope, clock, log }),
+      ) as Informer<T>
     },
   }
 }

@@ -70,8 +70,7 @@ export function createPodCollector(deps: ManagerDeps, graceMs = 40_000): Managed
       orphans.delete(key)
       return undefined
     }
-    const since = orphans.get(key) ?? deps.clock.now()
-    orphans.set(key, since)
+    const since = orphans.getOrInsertComputed(key, () => deps.clock.now())
     return { pod, since }
   }
 

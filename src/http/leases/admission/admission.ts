@@ -87,8 +87,7 @@ export function createAdmission(deps: Deps): Admission {
     admit(request, pool) {
       const key = ownerKey(request.principal)
       if (lines.size > MAX_IDLE_PRINCIPALS) sweep(lines, deps.clock.now())
-      const line = lines.get(key) ?? newLine(deps.store)
-      lines.set(key, line)
+      const line = lines.getOrInsertComputed(key, () => newLine(deps.store))
       line.spares.countRequest(deps.clock.now())
       const candidate = candidateOf(deps, request, pool)
       const answer = new Promise<Admitted>((resolve, reject) => line.waiting.push({ candidate, resolve, reject }))

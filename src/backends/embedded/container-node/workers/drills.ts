@@ -101,9 +101,8 @@ function notePod({ pods, events, elapsedMs }: Drill, pod: Pod): void {
   const { uid, namespace, labels, deletionTimestamp } = pod.metadata
   const node = pod.spec.nodeName
   if (deletionTimestamp === undefined) {
-    const times = pods.get(uid) ?? { namespace, labels }
+    const times = pods.getOrInsert(uid, { namespace, labels })
     if (hasReadyCondition(pod)) times.readyAtMs ??= elapsedMs()
-    pods.set(uid, times)
     return
   }
   const times = pods.get(uid)

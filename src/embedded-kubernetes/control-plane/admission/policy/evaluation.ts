@@ -110,8 +110,7 @@ export class Evaluation {
       if (program === undefined) return undefined
       const { expression, problem } = program
       if (expression === undefined) throw new CelError(`composited variable "${name}" fails to compile: ${problem}`)
-      if (!outcomes.has(name)) outcomes.set(name, this.#evaluate(expression))
-      const outcome = outcomes.get(name)
+      const outcome = outcomes.getOrInsertComputed(name, () => this.#evaluate(expression))
       if (outcome instanceof Error)
         throw new CelError(`composited variable "${name}" fails to evaluate: ${outcome.message}`)
       return outcome

@@ -149,8 +149,7 @@ function collectAnnotations(
       report.denials.push({ policy, binding, message: value.message })
     if (typeof value !== 'string' || value.trim() === '') continue
     const key = `${policy.name}/${policy.spec.auditAnnotations?.[index]?.key}`
-    const known = report.annotations.get(key) ?? new Set()
-    report.annotations.set(key, known.add(value.trim().slice(0, MAX_ANNOTATION_LENGTH)))
+    report.annotations.getOrInsert(key, new Set()).add(value.trim().slice(0, MAX_ANNOTATION_LENGTH))
   }
 }
 

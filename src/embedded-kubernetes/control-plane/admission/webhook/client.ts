@@ -52,9 +52,7 @@ const noEndpoints = (name: string): string => `no endpoints available for servic
 const clients = new WeakMap<Store, WebhookClient>()
 
 export function clientOf({ store, webhooks }: WriteCore): WebhookClient {
-  const client = clients.get(store) ?? new WebhookClient(store, webhooks)
-  clients.set(store, client)
-  return client
+  return clients.getOrInsertComputed(store, () => new WebhookClient(store, webhooks))
 }
 
 export class WebhookClient {

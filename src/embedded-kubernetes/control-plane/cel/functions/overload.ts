@@ -44,9 +44,7 @@ export function collectFunctions(tables: readonly FunctionTable[]): Functions {
     for (const [signature, run] of Object.entries(table)) {
       const { key, args, result } = parseSignature(signature)
       const overload: Overload = { args, result, run: run as Overload['run'] }
-      const known = functions.get(key)
-      if (known === undefined) functions.set(key, [overload])
-      else known.push(overload)
+      functions.getOrInsert(key, []).push(overload)
     }
   }
   return functions

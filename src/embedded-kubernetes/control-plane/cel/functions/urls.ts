@@ -47,11 +47,7 @@ function escapePath(path: string): string {
 
 function parseQuery({ query }: Url): MapValue {
   const values = new Map<string, string[]>()
-  for (const [key, value] of new URLSearchParams(query)) {
-    const known = values.get(key)
-    if (known === undefined) values.set(key, [value])
-    else known.push(value)
-  }
+  for (const [key, value] of new URLSearchParams(query)) values.getOrInsert(key, []).push(value)
   return MapValue.of([...values].map(([key, list]) => [key, new ListValue(list)] as const))
 }
 
