@@ -1,7 +1,11 @@
 /** Implements the backend `capi`. Each member is a Cluster API Cluster, either in its pool's namespace or in a namespace of its own. */
-import type { CapiCluster } from '../../api/cluster-api.ts'
+
+import { SECRETS } from '../../api/builtin/core.ts'
+import { type CapiCluster, CLUSTER_NAME_LABEL, type ClusterApiKinds } from '../../api/cluster-api.ts'
+import { Label } from '../../api/v1alpha1/labels.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { createInformer } from '../../kube/cache/informer.ts'
 import { discoverClusterApi, UnknownClusterApiError } from '../../kube/discovery.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { type Backend, BackendError, type DestroyState, type MemberState, type MemberTarget } from '../backend.ts'
@@ -10,13 +14,17 @@ import type { HostDeps } from '../parts/pods/host-namespace.ts'
 import { FINGERPRINT_TARGET } from '../parts/render/manifest.ts'
 import { refusalCause } from './causes.ts'
 import { type CapiMember, findCluster, isOwn, type OnHost } from './member.ts'
-import { type MemberWatch, watchMembers } from './member-watch.ts'
 import { prepareNamespace, removeNamespace } from './namespace.ts'
 import { findLoss, observe, readKubeconfig } from './observe.ts'
 import { nameTaken, provision } from './provision.ts'
-import { hasOwnNamespace, renderCluster, renderProviderObjects } from './render.ts'
+import { hasOwnNamespace, instanceOfKubeconfig, renderCluster, renderProviderObjects } from './render.ts'
 import { teardown } from './teardown.ts'
 import { ignoredSettings, unsupportedInPool, unsupportedSettings } from './unsupported.ts'
+
+interface MemberWatch {
+  readonly kinds: ClusterApiKinds
+  stop(): Promise<void>
+}
 
 const CAPABILITIES = {
   supportsVerifiedDestroy: false,
@@ -160,5 +168,32 @@ async function destroy(onHost: OnHost, member: CapiMember | undefined): Promise<
   } catch (error) {
     const cause = isKubeError(error) ? refusalCause(error) : undefined
     throw cause === undefined ? error : new BackendError('NotReady', cause.message, error)
+  }
+}
+
+/**
+ * Watches the members' Clusters and kubeconfig Secrets, and notifies the backend's listeners of changes. No state is
+ * read from the informers' caches.
+ */
+function watchMembers(
+  { client, clock, log }: HostDeps,
+  { namespace, kinds }: { readonly namespace: string; readonly kinds: ClusterApiKinds },
+  listeners: ReadonlySet<(instance: string) => void>,
+): MemberWatch {
+  const notify = (instance: string | undefined): void => {
+    if (instance !== undefined) for (const listener of listeners) listener(instance)
+  }
+  const clusters = createInformer(client, kinds.clusters, { namespace, labelSelector: Label.instanceUid, clock, log })
+  const secrets = createInformer(client, SECRETS, { namespace, labelSelector: CLUSTER_NAME_LABEL, clock, log })
+  clusters.on(({ object }) => notify(object.metadata.labels?.[Label.cluster]))
+  secrets.on(({ object }) => notify(instanceOfKubeconfig(object.metadata.name)))
+  const stopping = new AbortController()
+  const started = Promise.all([clusters.start(stopping.signal), secrets.start(stopping.signal)])
+  return {
+    kinds,
+    async stop() {
+      stopping.abort()
+      await Promise.all([started, clusters.stopped(), secrets.stopped()])
+    },
   }
 }

@@ -1,5 +1,8 @@
 /** Answers the HTTP API's read-only queries about managed clusters, such as the list of nodes and the preview of a rollout. */
 
+import { LEASES } from '../../api/builtin/coordination.ts'
+import { PODS } from '../../api/builtin/pod.ts'
+import { OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { createKeyedQueue, type KeyedQueue } from '../../base/keyed-queue.ts'
@@ -25,6 +28,8 @@ import type { RunFacts } from '../../core/nodes/state/run-facts.ts'
 import { imageChanges } from '../../core/nodes/targets/rotate-request.ts'
 import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/targets/store-settings.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { parseReplicaIdentity } from '../../kube/election/replica-pod.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { runInSlices } from '../../kube/run-in-slices.ts'
 import type { ControllerDeps } from '../deps.ts'
@@ -32,7 +37,6 @@ import { createSharedTrials, type TryEvictions } from '../node-operation/drain/t
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
 import { previewDrains, previewRestarts } from '../node-operation/preview.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
-import { asLeader } from './leader-node.ts'
 import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster, observeObstacles } from './observe-cluster.ts'
 import { operationsOf } from './operations-of.ts'
@@ -244,4 +248,17 @@ async function askProvider(
   }
   const { value, error } = await link.calls.run('validateSettings', validate, PROVIDER_TIMEOUT_MS)
   return error === undefined ? value : unsure(`the provider could not validate the settings: ${error.message}`)
+}
+
+/**
+ * Returns `deps` with `ownNode` set to the leader's node. If there is no leader, this replica's own node stays, because
+ * it is as likely as any to lead next. A rollout changes the leader's node last, so every replica needs it to preview the same order.
+ */
+async function asLeader(deps: ControllerDeps, namespace: string): Promise<ControllerDeps> {
+  if (deps.ownNode === undefined) return deps
+  const lease = await getIfPresent(deps.client, LEASES, { namespace, name: OPERATOR_NAME })
+  const leader = parseReplicaIdentity(lease?.spec?.holderIdentity ?? '')
+  if (leader === undefined) return deps
+  const { items } = await deps.client.list(PODS, { namespace, fieldSelector: `metadata.name=${leader.pod}` })
+  return omitUndefined<ControllerDeps>({ ...deps, ownNode: items[0]?.spec?.nodeName ?? deps.ownNode })
 }

@@ -3,25 +3,27 @@
  * member only skips that write. The next pass plans from the new state.
  */
 
-import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import { hash } from 'node:crypto'
+import type { ClusterInstance, CreatedWith } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
+import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { createdStatus, type InstanceStamp, recyclingStatus } from '../../core/instance/instance-status.ts'
 import type { Plan } from '../../core/plan.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
 import { gatherFacts } from '../../core/pool/gather-facts.ts'
-import type { PoolObserved } from '../../core/pool/observed.ts'
+import type { PoolObserved, Template } from '../../core/pool/observed.ts'
 import { renderInstance } from '../../core/pool/render-instance.ts'
 import { type PoolWrite, writeOrder } from '../../core/pool/write-order.ts'
 import { ignoreLostRace, isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { patchStatus, writeStatus } from '../../kube/write-status.ts'
-import { createdWith } from './created-with.ts'
+import type { OperatorFacts } from '../deps.ts'
 import type { PoolPass } from './observe.ts'
 import { countRecycle } from './pool-metrics.ts'
 import { stillPlanned } from './recheck.ts'
@@ -172,4 +174,23 @@ async function writeInstance(
   status: NonNullable<ClusterInstance['status']>,
 ): Promise<void> {
   await patchStatus(deps.client, deps.caches.instances, instance, status)
+}
+
+/**
+ * Returns `status.createdWith` for a new member. Access and teardown use it instead of the pool's spec, so they keep working
+ * after the pool is edited or deleted.
+ */
+function createdWith(poolUid: string, spec: Template['spec'], operator: OperatorFacts): CreatedWith {
+  const { backend, cluster, resources } = spec
+  const vkobe = backend.type === 'vkobe' && operator.syncImage !== undefined
+  return omitUndefined({
+    operatorVersion: operator.version,
+    backendType: backend.type,
+    kobeSyncImage: vkobe ? operator.syncImage : undefined,
+    poolUid,
+    backend,
+    configDigest: hash('sha256', canonicalJson(backend)),
+    cluster,
+    resources,
+  })
 }

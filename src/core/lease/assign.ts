@@ -1,8 +1,14 @@
 /** Assigns free members to all queued leases in queue order, so that a lease that cannot be served does not block those behind it. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerOf, teamOf } from '../access/owner.ts'
-import type { Candidate } from './candidates.ts'
-import { createSupply } from './supply.ts'
+import { accepts, type Candidate } from './candidates.ts'
+
+interface Supply {
+  /** Whether no candidate is left. */
+  isEmpty(): boolean
+  /** Takes the best member that the lease can use. Skipped members remain available to other leases. */
+  takeFor(lease: ClusterLease): Candidate | undefined
+}
 
 /** Returns how many more members the requester or team of a lease may hold, or undefined if no limit applies to the lease. */
 export type Allowance = (lease: ClusterLease) => number | undefined
@@ -49,4 +55,32 @@ export function assign(
     for (const { count } of tallies) count(lease)
   }
   return matched
+}
+
+/** Hands out `candidates`, which must be sorted best first. It reads them lazily, because a large pool has far more than its queue needs. */
+function createSupply(candidates: Iterable<Candidate>): Supply {
+  const source = candidates[Symbol.iterator]()
+  /** The candidates that have been read from `source` but not taken yet. */
+  const passedOver: Candidate[] = []
+  const pull = (): Candidate | undefined => {
+    const { done, value } = source.next()
+    return done === true ? undefined : value
+  }
+  return {
+    isEmpty() {
+      if (passedOver.length > 0) return false
+      const next = pull()
+      if (next !== undefined) passedOver.push(next)
+      return next === undefined
+    },
+    takeFor(lease) {
+      const place = passedOver.findIndex((candidate) => accepts(lease, candidate))
+      if (place >= 0) return passedOver.splice(place, 1)[0]
+      for (let next = pull(); next !== undefined; next = pull()) {
+        if (accepts(lease, next)) return next
+        passedOver.push(next)
+      }
+      return undefined
+    },
+  }
 }

@@ -1,6 +1,7 @@
 /** Plans the Bound phase of a lease. The lease ends when it is deleted, expires, goes idle, is not collected or loses its instance. */
 
-import { formatTimestamp } from '../../api/timestamp.ts'
+import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
+import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -9,9 +10,8 @@ import { outageOf } from '../instance/leased.ts'
 import { instanceCarries } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
 import { collectDeadline, idleDeadline } from './idle.ts'
-import { expiryOf, readinessStatus } from './lease-status.ts'
+import { expiryOf, leaseStatusOf, readinessStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
-import { repairedStatus } from './repair.ts'
 import { restoredNote } from './restore.ts'
 import { end, type LeaseStep } from './step.ts'
 import { whyNotReady } from './trouble.ts'
@@ -87,4 +87,21 @@ function lossOf({ lease, bound }: LeaseObserved): string | undefined {
   const ready = findCondition(conditions, ConditionType.Ready)
   if (ready?.reason === Reason.DataLost) return `cluster ${name} is lost: ${ready.message}`
   return phase === InstancePhase.Leased ? undefined : `instance ${name} is ${phase ?? 'in no phase'}`
+}
+
+/**
+ * Returns the lease's status with a missing field restored, so that the lease does not end because of it, or undefined if nothing is
+ * missing or nothing can be recovered. Writing the field back undoes a manual edit, and reveals an outdated CRD that prunes it.
+ */
+function repairedStatus(observed: LeaseObserved, now: number): LeaseStatus | undefined {
+  const { lease, bound } = observed
+  const status = leaseStatusOf(lease)
+  const binding = bound.state === 'found' ? bound.instance.status?.binding : undefined
+  if ((!status.binding || !status.clusterName) && binding?.lease.uid === lease.metadata.uid)
+    return { ...status, binding, clusterName: binding.instance.name }
+  if (parseTimestamp(status.expiresAt) === undefined && expiryOf(observed) > 0)
+    return { ...status, expiresAt: formatTimestamp(expiryOf(observed)) }
+  if (lease.spec.idleTimeout !== undefined && !status.lastHeartbeat)
+    return { ...status, lastHeartbeat: formatTimestamp(now) }
+  return undefined
 }

@@ -27,8 +27,8 @@ import { gatherFacts } from './gather-facts.ts'
 import { ignoredSettings } from './ignored-settings.ts'
 import { bootstrapDeadline, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
-import { deletionOutcome } from './plan-deletion.ts'
 import { startingUntil } from './proof.ts'
+import { recycle } from './recycle.ts'
 import { isFailedRevision } from './revisions/history.ts'
 import { endOfPinNotes, failedRevision } from './revisions/notices.ts'
 import { planRestore } from './revisions/restore.ts'
@@ -44,6 +44,7 @@ import { storeTemplatesRule } from './rules/store-templates-rule.ts'
 import { stuckCreatingRule } from './rules/stuck-creating-rule.ts'
 import { unhealthyRule } from './rules/unhealthy-rule.ts'
 import { withdrawnRule } from './rules/withdrawn-rule.ts'
+import { isStaying } from './snapshots/gather.ts'
 import { goldenRule } from './snapshots/golden-rule.ts'
 import { specChangedNotes } from './spec-change.ts'
 import { stamps } from './stamps.ts'
@@ -162,4 +163,26 @@ function stuckRecycling({ by, options, now }: PoolFacts): Note[] {
       const message = `Recycling for longer than ${options.creatingTimeoutMs / 1000} s: its resources have not been deleted yet`
       return memberNote(member, { reason: Reason.RecyclingStuck, message, level: 'Warning' })
     })
+}
+
+/**
+ * Plans the deletion of a pool. Nothing is created, and unused members are recycled. Leased members stay until their
+ * leases end, and quarantined ones until their quarantine ends. The finalizer is removed when no member is left.
+ */
+function deletionOutcome({ by, withdrawn, members, claimed, observed, snapshots }: PoolFacts): RuleOutcome {
+  const ours = observed.pool.metadata.finalizers?.includes(Finalizer.poolCleanup) ?? false
+  if (members.length + snapshots.goldens.length === 0)
+    return { actions: ours && observed.expectationsMet ? [{ kind: 'RemoveFinalizer' }] : [] }
+  const idle = [
+    ...by.ready,
+    ...withdrawn,
+    ...by.creating,
+    ...by.unhealthy,
+    ...snapshots.goldens.filter(isStaying),
+  ].filter((member) => !claimed.has(member.uid) && member.unmanaged === undefined)
+  return recycle(idle, () => ({
+    reason: 'pool_deleted',
+    cause: Reason.PoolDeleting,
+    message: 'The pool is being deleted: recycling',
+  }))
 }

@@ -16,11 +16,12 @@
 import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { isFinished, PODS, type Pod, type PodStatus } from '../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
+import { closedGates } from '../../api/readiness-gates.ts'
 import { isDeleting } from '../../api/resource.ts'
 import type { Note } from '../../api/write.ts'
 import { ephemeralClaimsOf } from '../drain/pod.ts'
 import { type HostPodInput, hostPod } from './host-pod.ts'
-import { guestOf } from './names.ts'
+import { guestOf, HOST_GATE } from './names.ts'
 import {
   type Action,
   ignored,
@@ -34,8 +35,7 @@ import {
 } from './plan.ts'
 import { planReference } from './plan-reference.ts'
 import { planChanges, planDebugging } from './pod-changes.ts'
-import { conditionOf, guestStatus, lostStatus, pendingStatus, wasScheduled } from './pod-status.ts'
-import { planGate } from './readiness-gate.ts'
+import { conditionOf, guestStatus, lostStatus, pendingStatus, wasScheduled, withConditions } from './pod-status.ts'
 import { planRemount, planTokens } from './tokens.ts'
 
 export interface Referred extends Omit<HostPodInput, 'guest' | keyof Surroundings> {
@@ -200,4 +200,17 @@ function planRunning(observed: ObservedPod, running: { guest: Pod; host: Pod; st
     notes: ignored(debugging.dropped),
     requeueAfterMs: tokens.requeueAfterMs,
   }
+}
+
+/**
+ * Sets the host pod's readiness gate from the gates of the guest's pod, because the host routes Service traffic by the
+ * readiness of host pods. One gate represents all of the guest's gates, because their own names could trigger a
+ * controller on the host.
+ */
+function planGate(guest: Pod, host: Pod, now: number): Action[] {
+  if (!host.spec.readinessGates?.some(({ conditionType }) => conditionType === HOST_GATE)) return []
+  const status = closedGates(guest).length === 0 ? 'True' : 'False'
+  if ((conditionOf(host, HOST_GATE)?.status ?? 'False') === status) return []
+  const conditions = withConditions(host, [{ type: HOST_GATE, status }], now)
+  return [{ kind: 'PatchStatus', side: 'host', type: PODS, object: host, status: { ...host.status, conditions } }]
 }

@@ -12,6 +12,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { createIfMissing } from '../../kube/get-if-present.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NAMESPACE } from '../workload-controllers/engine/caches.ts'
+import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
 import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
 import { type AddressOf, createLoadBalancerController } from '../workload-controllers/load-balancer/controller.ts'
 import { createManager, type ManagerOptions, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
@@ -19,14 +20,20 @@ import { createNodeLifecycleController, createPodCollector } from '../workload-c
 import { createScheduler } from '../workload-controllers/scheduler/controller.ts'
 import { createClaimController, createVolumeController } from '../workload-controllers/volumes/controllers.ts'
 import { createAutoscalerController } from './autoscaler/controller.ts'
-import { awaitNodes } from './await-nodes.ts'
 import { catchUp } from './catch-up.ts'
 import { createLedger } from './checks/ledger.ts'
 import type { Checked } from './checks/obstacle.ts'
 import { createKubelet, createMachineController, type KubeletDeps } from './kubelet/controllers.ts'
+import { isWorking } from './kubelet/plan-node.ts'
 import { type NodeSpec, nodeSpecs, renderNode } from './node-spec.ts'
 import { resolveTimings, type Timings } from './timings.ts'
 import { planSimulatedClaim } from './volumes.ts'
+
+export type { NodeSpec } from './node-spec.ts'
+
+const POLL_MS = 20
+/** The longest wait for the nodes. It is limited because a node may have been powered off, and workloads must still start. */
+const MAX_WAIT_MS = 5_000
 
 export type { NodeSpec } from './node-spec.ts'
 export type { Timings } from './timings.ts'
@@ -183,4 +190,22 @@ function retryWithNewAccounts(
 
 async function addNode(client: KubeClient, spec: NodeSpec): Promise<void> {
   await createIfMissing(client, NODES, renderNode(spec))
+}
+
+/** Waits until pods can be scheduled on all the given nodes, but no longer than `MAX_WAIT_MS`. */
+async function awaitNodes(
+  { caches, clock }: ManagerDeps,
+  specs: readonly NodeSpec[],
+  signal: AbortSignal,
+): Promise<void> {
+  const takesPods = ({ name }: NodeSpec): boolean => {
+    const node = caches.nodes.get(undefined, name)
+    return (
+      node !== undefined &&
+      isWorking(node) &&
+      !node.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready')
+    )
+  }
+  const deadline = clock.monotonic() + MAX_WAIT_MS
+  while (!specs.every(takesPods) && clock.monotonic() < deadline && !signal.aborted) await clock.after(POLL_MS)
 }

@@ -3,8 +3,14 @@
 import type { KubeObject } from '../../api/resource.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
-import { createNameSignals } from './name-signals.ts'
 import { readObject } from './read-object.ts'
+
+/** Lets listeners subscribe to the changes of one object by its name, or to the changes of all objects. */
+interface NameSignals {
+  on(name: string, listener: () => void): () => void
+  onAny(listener: (name: string) => void): () => void
+  announce(name: string): void
+}
 
 export interface ObjectStore<T extends KubeObject> {
   /** Returns the cached object, without asking the API server. */
@@ -60,5 +66,27 @@ export function createObjectStore<T extends KubeObject>({
     close: cache.on(({ object: { metadata } }) => {
       if (metadata.namespace === namespace) signals.announce(metadata.name)
     }),
+  }
+}
+
+function createNameSignals(): NameSignals {
+  const listeners = new Map<string, Set<() => void>>()
+  const anyListeners = new Set<(name: string) => void>()
+  return {
+    on(name, listener) {
+      const set = listeners.getOrInsert(name, new Set()).add(listener)
+      return () => {
+        set.delete(listener)
+        if (set.size === 0 && listeners.get(name) === set) listeners.delete(name)
+      }
+    },
+    onAny(listener) {
+      anyListeners.add(listener)
+      return () => anyListeners.delete(listener)
+    },
+    announce(name) {
+      for (const listener of [...(listeners.get(name) ?? [])]) listener()
+      for (const listener of [...anyListeners]) listener(name)
+    },
   }
 }

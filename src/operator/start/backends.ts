@@ -1,9 +1,14 @@
 /** Opens the backends for `kobe up` and `kobe operator`, and adds the housekeeping for members that run on this machine. */
+
+import { getServers } from 'node:dns'
+import { isIP } from 'node:net'
+import { networkInterfaces } from 'node:os'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Backend } from '../../backends/backend.ts'
 import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { destroyOrphans, hasOnlyOrphans } from '../../backends/embedded/lifecycle/orphans.ts'
+import type { OwnPod } from '../../backends/parts/pods/host-backend.ts'
 import { sweepGuestNamespaces } from '../../backends/vkobe/guest-namespace.ts'
 import { processEnv, readEnvironment, readWebhookAllow } from '../../config.ts'
 import { IN_CLUSTER_SERVER, inClusterServer } from '../../kube/client/in-cluster.ts'
@@ -13,7 +18,6 @@ import { keepWorkloadsOff } from '../../migrations/format-1-workloads.ts'
 import { type BackendContext, createBackends } from '../catalog.ts'
 import { readHostFeatures } from '../host-features.ts'
 import { compileCacheDir } from './compile-cache.ts'
-import { readOwnPod } from './own-pod.ts'
 import { readVelero } from './velero-config.ts'
 
 export interface OpenBackends {
@@ -87,5 +91,15 @@ export async function openBackends(options: OpenBackendsOptions): Promise<OpenBa
     async close() {
       await Promise.all(all.map((backend) => backend.close()))
     },
+  }
+}
+
+/** Returns the IP addresses and DNS resolvers of the operator's own pod, which show how the host cluster's network is set up. */
+function readOwnPod(): OwnPod {
+  const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
+  return {
+    addresses: interfaces.filter(({ internal }) => !internal).map(({ address }) => address),
+    // Keep only plain IP addresses. Kobe's NetworkPolicies cannot name a resolver that has an IPv6 zone or a non-standard port.
+    resolvers: getServers().filter((address) => isIP(address) !== 0 && !address.includes('%')),
   }
 }

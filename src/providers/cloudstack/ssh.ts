@@ -1,13 +1,21 @@
 /** Runs a shell script on a VM, after verifying its host key. */
 
+import { createHmac } from 'node:crypto'
 import { isIP } from 'node:net'
 import type { Client, ConnectConfig, ServerHostKeyAlgorithm } from 'ssh2'
 import { errorMessage } from '../../base/error-message.ts'
 import { ProviderError } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
 import type { CloudStackClient } from './client.ts'
-import { type HostKey, hostKeys, knownHostName } from './known-hosts.ts'
 import { FORWARDING_RULES, type Vm } from './responses.ts'
+
+interface HostKey {
+  readonly type: string
+  /** The public key, in base64. */
+  readonly key: string
+}
+
+const knownHostName = (host: string, port: number): string => (port === 22 ? host : `[${host}]:${port}`)
 
 /**
  * Runs a script on a VM and resolves with its output. The script receives `args` as `$1`, `$2` and so on.
@@ -109,4 +117,21 @@ function exec(client: Client, command: string): Promise<string> {
       )
     })
   })
+}
+
+/** Returns the keys that are listed under any of the names, except those marked `@revoked`. */
+function hostKeys(knownHosts: string, names: readonly string[]): HostKey[] {
+  const lines = knownHosts.split('\n').map((line) => line.trim().split(/\s+/))
+  const revoked = new Set(lines.filter(([marker]) => marker === '@revoked').map((words) => words[3]))
+  return lines.flatMap(([hosts = '', type = '', key = '']) => {
+    const isListed = hosts.split(',').some((entry) => names.some((name) => matches(entry, name.toLowerCase())))
+    return isListed && !hosts.startsWith('#') && !revoked.has(key) ? { type, key } : []
+  })
+}
+
+/** Looks up hosts in OpenSSH's known_hosts format. Wildcards and certificate authorities never match. */
+function matches(entry: string, name: string): boolean {
+  if (!entry.startsWith('|1|')) return entry.toLowerCase() === name
+  const [, , salt = '', hash] = entry.split('|')
+  return createHmac('sha1', Buffer.from(salt, 'base64')).update(name).digest('base64') === hash
 }

@@ -311,7 +311,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a pool that is deleted takes leased members with it',
     breaks: 'I6',
-    file: 'src/core/pool/plan-deletion.ts',
+    file: 'src/core/pool/plan-pool.ts',
     find: '...by.unhealthy,',
     replace: '...by.unhealthy, ...by.leased,',
     worlds: ['small-pool-deleted'],
@@ -319,7 +319,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a pool goes before its leased members',
     breaks: 'I6',
-    file: 'src/core/pool/plan-deletion.ts',
+    file: 'src/core/pool/plan-pool.ts',
     find: 'if (members.length + snapshots.goldens.length === 0)',
     replace: 'if (by.ready.length === 0)',
     worlds: ['small-pool-deleted'],

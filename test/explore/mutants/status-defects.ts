@@ -135,7 +135,7 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a lease whose use cannot be stored is taken for idle',
     breaks: 'Idle',
-    file: 'src/core/lease/repair.ts',
+    file: 'src/core/lease/bound.ts',
     find: '!status.lastHeartbeat',
     replace: 'false',
     worlds: ['lease-pruned-use'],

@@ -4,15 +4,29 @@
  * time. If it dies, its members are restarted in a new one, like any member whose process has died.
  */
 
+import { text } from 'node:stream/consumers'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
+import { nodeHttp } from '../../../net/node-http.ts'
 import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
 import type { DetachedProcesses } from '../processes/detached-process.ts'
 import { isAlive, type ProcessIdentity, signalProcess } from '../processes/process-identity.ts'
 import { describeEnd } from '../processes/process-runner.ts'
 import type { MemberFolder } from '../records/member-folder.ts'
-import { createSharedControlClient } from './shared-control-client.ts'
 import { createHostProcess, type HostProcess } from './shared-host-process.ts'
+import type { MemberRequest } from './shared-protocol.ts'
+
+interface SharedControlClient {
+  /** Sends a request and returns the HTTP status. Rejects if there is no answer. */
+  post(socket: string, path: '/start' | '/stop', body: MemberRequest): Promise<number>
+  close(): void
+}
+
+/**
+ * The time after which a request counts as unanswered. Starting a member normally takes far less, so a process that is
+ * silent this long has probably hung.
+ */
+const defaultTimeoutMs = 10_000
 
 interface SharedRunnerOptions {
   readonly sharedDir: string
@@ -168,5 +182,22 @@ function createRequests({ client, host, onChange, clock, log }: RequestsOptions)
     async close() {
       await Promise.allSettled(pending.values())
     },
+  }
+}
+
+/** Sends the launcher's requests to the process that hosts shared members. `shared-protocol.ts` defines the requests. */
+function createSharedControlClient(timeoutMs = defaultTimeoutMs): SharedControlClient {
+  const agent = new nodeHttp.Agent({ keepAlive: true, maxSockets: 8 })
+  return {
+    post: (socketPath, path, body) =>
+      new Promise((resolve, reject) => {
+        const options = { socketPath, path, method: 'POST', agent, signal: AbortSignal.timeout(timeoutMs) }
+        const sent = nodeHttp.request(options, (response) => {
+          text(response).then(() => resolve(response.statusCode ?? 0), reject)
+        })
+        sent.on('error', reject)
+        sent.end(JSON.stringify(body))
+      }),
+    close: () => agent.destroy(),
   }
 }

@@ -2,11 +2,13 @@
 import type { ConversionWebhook } from '../admission/webhook/access.ts'
 import { compareVersions } from '../discovery/version-order.ts'
 import type { PrinterColumn, ResourceDefinition, Subresources } from '../registry/resource-definition.ts'
-import { type JsonObject, own } from '../schema/json.ts'
+import { equalJson, isObject, type JsonObject, own } from '../schema/json.ts'
 import { noReferences } from '../schema/resolve-schema.ts'
 import type { Schema } from '../schema/schema.ts'
 import { objectAt, objectsAt, schemaOf, specOf, textAt, textsAt, versionsOf } from './crd-spec.ts'
-import { haveSameFields } from './same-fields.ts'
+
+/** The schema keywords that must be equal in both versions. Validation rules, defaults and descriptions may differ. */
+const SHAPING = ['type', 'nullable', 'x-kubernetes-int-or-string', 'x-kubernetes-preserve-unknown-fields']
 
 const VERBS = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
 
@@ -156,5 +158,30 @@ function columnOf(column: JsonObject): PrinterColumn {
     ...(description === '' ? {} : { description }),
     ...(typeof priority === 'number' ? { priority } : {}),
     jsonPath: textAt(column, 'jsonPath'),
+  }
+}
+
+/**
+ * Compares the schemas of two versions of a CRD. If they have the same fields, an object differs between the two
+ * versions only in its `apiVersion`.
+ */
+function haveSameFields(left: JsonObject, right: JsonObject): boolean {
+  const one = schemaOf(left)
+  const other = schemaOf(right)
+  // A schema without `properties` says nothing about the fields of its objects, so the versions count as different.
+  if (!isObject(one?.['properties']) || other === undefined) return false
+  return equalJson(fieldsOf(one), fieldsOf(other))
+}
+
+function fieldsOf(schema: unknown): unknown {
+  if (!isObject(schema)) return schema
+  const { properties, items, additionalProperties } = schema
+  return {
+    ...Object.fromEntries(SHAPING.map((keyword) => [keyword, schema[keyword] ?? false])),
+    properties: isObject(properties)
+      ? Object.fromEntries(Object.entries(properties).map(([name, field]) => [name, fieldsOf(field)]))
+      : {},
+    items: fieldsOf(items),
+    rest: fieldsOf(additionalProperties),
   }
 }

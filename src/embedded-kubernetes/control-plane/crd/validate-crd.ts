@@ -9,10 +9,15 @@ import { equalJson, isDeeperThan, isObject, type JsonObject, MAX_DEPTH, own } fr
 import type { FieldError } from '../schema/schema.ts'
 import { subschemas } from '../schema/schema-node.ts'
 import { objectAt, schemaOf, specOf, textAt, textsAt, versionsOf } from './crd-spec.ts'
-import { checkApproval } from './validate-approval.ts'
 import { checkConversion } from './validate-conversion.ts'
 import { checkGroup, checkNames, checkRequiredNames } from './validate-names.ts'
 import { checkSharedParts, checkVersions, type Versions } from './validate-versions.ts'
+
+const APPROVAL = 'api-approved.kubernetes.io'
+const APPROVAL_FIELD = `metadata.annotations[${APPROVAL}]`
+const SEE = 'see https://github.com/kubernetes/enhancements/pull/1111'
+
+type Approval = 'missing' | 'approved' | 'bypassed' | 'invalid'
 
 /** Validates a new CRD, or an update if `old` is given. Returns no errors if it is valid. */
 export function validateCrd(crd: unknown, old?: unknown): FieldError[] {
@@ -138,4 +143,36 @@ function checkPreserve(spec: JsonObject, old: unknown): FieldError[] {
   const detail =
     'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead'
   return [invalidError('spec.preserveUnknownFields', true, detail)]
+}
+
+/**
+ * Validates the approval annotation of a CRD in a `k8s.io` or `kubernetes.io` group. An update is accepted if the annotation's state
+ * (missing, approved, bypassed or invalid) is the same as in `old`.
+ */
+function checkApproval(crd: unknown, old: unknown): FieldError[] {
+  const group = textAt(specOf(crd), 'group')
+  if (!/(^|\.)(k8s|kubernetes)\.io$/.test(group)) return []
+  const annotation = annotationOf(crd)
+  const approval = approvalOf(annotation)
+  if (old !== undefined && approvalOf(annotationOf(old)) === approval) return []
+  const need = `protected groups must have approval annotation "${APPROVAL}"`
+  if (approval === 'missing') return [requiredError(APPROVAL_FIELD, `${need}, ${SEE}`)]
+  if (approval !== 'invalid') return []
+  return [
+    invalidError(
+      APPROVAL_FIELD,
+      annotation,
+      `${need} with either a URL or a reason starting with "unapproved", ${SEE}`,
+    ),
+  ]
+}
+
+function annotationOf(crd: unknown): string {
+  return isObject(crd) ? textAt(objectAt(objectAt(crd, 'metadata'), 'annotations'), APPROVAL) : ''
+}
+
+function approvalOf(annotation: string): Approval {
+  if (annotation === '') return 'missing'
+  if (annotation.startsWith('unapproved')) return 'bypassed'
+  return URL.canParse(annotation) && new URL(annotation).host !== '' ? 'approved' : 'invalid'
 }

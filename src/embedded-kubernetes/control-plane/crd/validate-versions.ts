@@ -3,11 +3,28 @@ import { childPath, indexPath, invalidError, requiredError } from '../schema/fie
 import { type JsonObject, own } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { isShared, objectAt, objectsAt, schemaOf, textAt } from './crd-spec.ts'
-import { checkColumn } from './validate-columns.ts'
+import { checkColumn, checkSimplePath } from './validate-columns.ts'
 import { labelProblems } from './validate-names.ts'
 import { checkSchema } from './validate-schema.ts'
 import { checkSelectableFields } from './validate-selectable-fields.ts'
-import { checkScale } from './validate-subresources.ts'
+
+interface ScalePath {
+  readonly field: string
+  readonly required: boolean
+  readonly roots: readonly string[]
+  readonly detail: string
+}
+
+const SCALE_PATHS: readonly ScalePath[] = [
+  { field: 'specReplicasPath', required: true, roots: ['.spec.'], detail: 'should be a json path under .spec' },
+  { field: 'statusReplicasPath', required: true, roots: ['.status.'], detail: 'should be a json path under .status' },
+  {
+    field: 'labelSelectorPath',
+    required: false,
+    roots: ['.spec.', '.status.'],
+    detail: 'should be a json path under either .spec or .status',
+  },
+]
 
 export interface Versions {
   readonly all: readonly JsonObject[]
@@ -152,4 +169,18 @@ function checkStorage(versions: readonly JsonObject[]): FieldError[] {
 function checkFirstName(name: string | undefined): FieldError[] {
   const problems = name === undefined || name === '' ? [] : labelProblems(name)
   return problems.length === 0 ? [] : [invalidError('spec.version', name, problems.join(','))]
+}
+
+/** Validates the paths at which a CRD's `/scale` subresource finds the replica counts and the selector. */
+function checkScale(subresources: JsonObject | undefined, path: string): FieldError[] {
+  const scale = objectAt(subresources, 'scale')
+  if (scale === undefined) return []
+  return SCALE_PATHS.flatMap(({ field, required, roots, detail }) => {
+    const value = textAt(scale, field)
+    const at = childPath(path, `scale.${field}`)
+    if (value === '') return required ? [requiredError(at)] : []
+    const malformed = checkSimplePath(value, at)
+    if (malformed.length > 0) return malformed
+    return roots.some((root) => value.startsWith(root)) ? [] : [invalidError(at, value, detail)]
+  })
 }

@@ -10,7 +10,11 @@ import { isObject } from '../schema/json.ts'
 import { inTurns } from '../turns.ts'
 import { convertYaml } from '../yaml/convert-yaml.ts'
 import { scanJson } from './scan-json.ts'
-import { notAnObject, unrecognised } from './unrecognised.ts'
+
+const EXCERPT_BYTES = 30
+
+const TYPE_META =
+  'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
 
 /** The maximum size of a request body, which is the same as in kube-apiserver `[k8s MaxRequestBodyBytes]`. */
 export const BODY_LIMIT_BYTES = 3 * 1024 * 1024
@@ -152,4 +156,22 @@ function protobufProblem(body: Buffer, error: unknown): string {
   if (body.subarray(0, PROTOBUF_PREFIX.length).equals(PROTOBUF_PREFIX)) return errorMessage(error)
   const prefix = [...PROTOBUF_PREFIX].join(' ')
   return `provided data does not appear to be a protobuf message, expected prefix [${prefix}]`
+}
+
+/** Builds the error for a body that is not an object of the expected `kind`, in the words of kube-apiserver `[k8s transformDecodeError]`. */
+function unrecognised(kind: string, why: string, body: Buffer, cause?: unknown): ApiError {
+  return badRequest(`the object provided is unrecognized (must be of type ${kind}): ${why} (${excerpt(body)})`, cause)
+}
+
+/** Returns the start of a body for an error message: as text if it looks like JSON, and otherwise in hexadecimal. */
+function excerpt(body: Buffer): string {
+  if (body.length === 0) return '<empty>'
+  const encoding = body[0] === 0x7b ? 'utf8' : 'hex'
+  const text = body.subarray(0, EXCERPT_BYTES).toString(encoding)
+  return body.length > EXCERPT_BYTES ? `${text} ...` : text
+}
+
+function notAnObject(value: unknown): string {
+  const found = Array.isArray(value) ? 'array' : value === true || value === false ? 'bool' : typeof value
+  return `couldn't get version/kind; json parse error: json: cannot unmarshal ${found} into Go value of type ${TYPE_META}`
 }

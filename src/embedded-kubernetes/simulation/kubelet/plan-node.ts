@@ -10,10 +10,10 @@
  * machine renews its Lease, updates its status, and keeps a mirror pod for each static pod.
  */
 
-import { type CoordinationLease, LEASES } from '../../../api/builtin/coordination.ts'
+import { type CoordinationLease, LEASES, NODE_LEASE_NAMESPACE } from '../../../api/builtin/coordination.ts'
 import { NODES, type Node } from '../../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
-import { isDeleting } from '../../../api/resource.ts'
+import { apiVersionOf, type Draft, isDeleting } from '../../../api/resource.ts'
 import { earliest } from '../../../base/earliest.ts'
 import { durationMs } from '../../../base/go-duration.ts'
 import type { Action, Note, Plan } from '../../workload-controllers/engine/plan.ts'
@@ -21,8 +21,9 @@ import { conditionOf } from '../../workload-controllers/objects/pods.ts'
 import { annotationOf, NODE_ANNOTATIONS } from '../annotations.ts'
 import type { Timings } from '../timings.ts'
 import { renderMirrorPod, staticPodNames } from './mirror-pods.ts'
-import { renderLease, renewedSpec } from './node-lease.ts'
 import { type Boot, renderNodeStatus } from './node-status.ts'
+
+const LEASE_SECONDS = 40
 
 export interface ObservedMachine {
   readonly node: Node
@@ -183,4 +184,31 @@ function missingMirrors({ node, pods }: ObservedMachine): Action<'Pod'>[] {
   const mirrors = staticPodNames(node).map((name) => renderMirrorPod(node, name))
   const missing = mirrors.filter(({ metadata }) => !present.has(metadata.name))
   return missing.map((object) => ({ kind: 'Create', type: PODS, object }))
+}
+
+/** Formats a time with microseconds, as a Lease's `renewTime` requires. */
+function microTime(now: number): string {
+  return new Date(now).toISOString().replace('Z', '000Z')
+}
+
+/** Builds the Lease that a simulated kubelet uses as its heartbeat. */
+function renderLease(node: Node, now: number): Draft<CoordinationLease> {
+  const { name, uid } = node.metadata
+  return {
+    metadata: {
+      name,
+      namespace: NODE_LEASE_NAMESPACE,
+      ownerReferences: [{ apiVersion: apiVersionOf(NODES), kind: 'Node', name, uid }],
+    },
+    spec: { holderIdentity: name, leaseDurationSeconds: LEASE_SECONDS, renewTime: microTime(now) },
+  }
+}
+
+function renewedSpec(
+  lease: CoordinationLease,
+  { metadata }: Node,
+  now: number,
+): NonNullable<CoordinationLease['spec']> {
+  const { name } = metadata
+  return { ...lease.spec, holderIdentity: name, leaseDurationSeconds: LEASE_SECONDS, renewTime: microTime(now) }
 }

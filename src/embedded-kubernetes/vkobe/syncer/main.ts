@@ -2,16 +2,29 @@
 
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
+import type { SyncerSettings } from '../../../core/sync/settings.ts'
 import { KubeconfigError } from '../../../kube/client/connection.ts'
 import { connectionOf, createKubeClient, type KubeClientOptions } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import { nodeHttp } from '../../../net/node-http.ts'
-import { SyncerError } from './frame.ts'
+import { createDnsPart } from './dns.ts'
+import { type CreatePart, SyncerError } from './frame.ts'
+import { createHostAccessPart } from './host-access.ts'
+import { createKubeletPart } from './kubelet/kubelet.ts'
 import { createSyncerMetrics } from './metrics.ts'
-import { partsFor } from './parts.ts'
 import { readSyncerSettings } from './read-settings.ts'
+import { createServicesPart } from './services/services.ts'
 import { runSyncer } from './syncer.ts'
+import { createWorkloads } from './workloads.ts'
+
+const PARTS: readonly CreatePart[] = [
+  createWorkloads,
+  createServicesPart,
+  createDnsPart,
+  createKubeletPart,
+  createHostAccessPart,
+]
 
 export interface SyncCommand {
   readonly settingsPath: string
@@ -68,4 +81,18 @@ export async function runSyncCommand(command: SyncCommand, signal: AbortSignal):
     guest.close()
     host.close()
   }
+}
+
+/** Returns the parts to run. The Ingress and metrics parts are imported only if the pool turns them on. */
+async function partsFor({ ingress, metricsApi }: SyncerSettings): Promise<CreatePart[]> {
+  const parts = [...PARTS]
+  if (ingress !== undefined) {
+    const { createIngressPart } = await import('./ingresses.ts')
+    parts.push((frame) => createIngressPart(frame, ingress))
+  }
+  if (metricsApi !== undefined) {
+    const { createMetricsApiPart } = await import('./metrics-api.ts')
+    parts.push((frame) => createMetricsApiPart(frame, metricsApi))
+  }
+  return parts
 }

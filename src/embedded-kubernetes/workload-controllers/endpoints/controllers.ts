@@ -1,13 +1,15 @@
 /** The controllers that publish the pods of a Service, and the one that mirrors Endpoints to EndpointSlices. */
 
+import type { Service } from '../../../api/builtin/core.ts'
+import type { Pod } from '../../../api/builtin/pod.ts'
+import { labelsMatch } from '../../../base/label-selector.ts'
 import { objectKey } from '../../../kube/object-key.ts'
-import { BY_CONTROLLER } from '../engine/caches.ts'
+import { BY_CONTROLLER, BY_NAMESPACE, type Caches } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
 import { planEndpointSlices } from './plan-endpoint-slices.ts'
 import { planEndpoints } from './plan-endpoints.ts'
 import { planMirror } from './plan-mirror.ts'
-import { podsOf, servicesOf } from './selection.ts'
 
 export function createEndpointsController(deps: ManagerDeps): ManagedController {
   const { services, endpoints, pods } = deps.caches
@@ -63,4 +65,18 @@ export function createEndpointMirrorController(deps: ManagerDeps): ManagedContro
     sources: [onChange(services, (service) => [objectKey(service)])],
     reads: [services],
   })
+}
+
+/** Returns the keys of the Services that select the pod. */
+function servicesOf({ services }: Caches, pod: Readonly<Pod>): string[] {
+  const near = services.byIndex(BY_NAMESPACE, pod.metadata.namespace ?? '')
+  return near.filter((service) => selects(service, pod)).map((service) => objectKey(service))
+}
+
+function podsOf({ pods }: Caches, service: Service): Pod[] {
+  return pods.byIndex(BY_NAMESPACE, service.metadata.namespace ?? '').filter((pod) => selects(service, pod))
+}
+
+function selects({ spec }: Service, { metadata }: Readonly<Pod>): boolean {
+  return spec?.selector !== undefined && labelsMatch(spec.selector, metadata.labels)
 }

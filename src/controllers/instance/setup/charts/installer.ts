@@ -1,5 +1,7 @@
-import { cp, readFile } from 'node:fs/promises'
+import { cp, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { gunzip } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
 import type { Addon, Chart } from '../../../../api/v1alpha1/cluster-template.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
@@ -8,9 +10,11 @@ import { readClusterSecret } from '../../../../kube/cluster-secret.ts'
 import { createLocalCharts } from '../../../pool/chart-digest.ts'
 import type { SetupRequest } from '../setup-request.ts'
 import { type ChartSettings, createHelm, type Run } from './helm.ts'
-import { mayHavePostInstallHook } from './post-install.ts'
 import { pullChart, requireAllowed } from './pull-chart.ts'
 import { createSlots } from './slots.ts'
+
+/** Helm's own limit for an unpacked chart. */
+const MAX_BYTES = 100 * 2 ** 20
 
 export type ChartAddon = Addon & { readonly chart: Chart }
 type Member = Pick<SetupRequest, 'namespace' | 'kubeconfig' | 'template' | 'timeoutMs'>
@@ -79,4 +83,22 @@ async function valuesFilesOf({ valuesFile, valuesYaml = '', values = {} }: Chart
     'valuesYaml.yaml': valuesYaml,
     'values.json': JSON.stringify(values),
   }
+}
+
+/**
+ * Reports whether the text `post-install` appears in a chart or its values, without rendering them. It also returns
+ * true for an archive that it cannot search. A chart with such a hook needs `helm --wait`, or Helm would run the hook
+ * before the workloads are ready.
+ */
+async function mayHavePostInstallHook(folder: string): Promise<boolean> {
+  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue
+    const content = await readFile(join(entry.parentPath, entry.name))
+    const isArchive = content[0] === 0x1f && content[1] === 0x8b
+    const text = isArchive
+      ? await promisify(gunzip)(content, { maxOutputLength: MAX_BYTES }).catch(() => undefined)
+      : content
+    if (text === undefined || text.includes('post-install') || (isArchive && text.includes('.tgz\0'))) return true
+  }
+  return false
 }

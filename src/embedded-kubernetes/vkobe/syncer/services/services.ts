@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { ENDPOINTS, SERVICES } from '../../../../api/builtin/core.ts'
 import { MUTATING_WEBHOOKS } from '../../../../api/builtin/extensions.ts'
-import { ENDPOINT_SLICES } from '../../../../api/builtin/networking.ts'
-import type { KubeObject } from '../../../../api/resource.ts'
+import { ENDPOINT_SLICES, INGRESSES, NETWORK_POLICIES } from '../../../../api/builtin/networking.ts'
+import { apiVersionOf, type KubeObject } from '../../../../api/resource.ts'
 import type { Action } from '../../../../core/sync/plan.ts'
 import { WEBHOOK_NAME, webhookConfiguration } from '../../../../core/sync/services/admission.ts'
 import { BUILT_IN, isBuiltIn, planBuiltIn } from '../../../../core/sync/services/built-in.ts'
@@ -15,8 +15,15 @@ import { execute } from '../execute.ts'
 import type { Frame, Part } from '../frame.ts'
 import { createLoopbackServer, listenOnLoopback } from '../loopback-server.ts'
 import { createServiceController, createSliceController } from './host-copies.ts'
-import { reportNotCopied } from './not-copied.ts'
 import { serveReview } from './webhook.ts'
+
+const MESSAGES = [
+  [
+    INGRESSES,
+    'An Ingress is not copied to the host cluster, because the pool has no backend.vkobe.ingress. Only an ingress controller in this cluster can serve it.',
+  ],
+  [NETWORK_POLICIES, 'A NetworkPolicy has no effect in this cluster. The pool decides what its pods may reach.'],
+] as const
 
 const KEY = 'built-in'
 
@@ -71,4 +78,18 @@ function createBuiltInController(frame: Frame, onComplete: () => void): Controll
   })
   controller.enqueue(KEY)
   return controller
+}
+
+/**
+ * Warns the guest's users about Ingresses and NetworkPolicies that are not copied to the host. A plain copy there could
+ * affect more than this guest.
+ */
+function reportNotCopied({ guest, events, settings }: Frame): void {
+  for (const [type, message] of MESSAGES) {
+    if (type === INGRESSES && settings.ingress !== undefined) continue
+    guest.cache<KubeObject>(type).on(({ type: change, object: { metadata } }) => {
+      const about = { apiVersion: apiVersionOf(type), kind: type.kind, metadata }
+      if (change === 'ADDED') events.record(about, { type: 'Warning', reason: 'NotCopied', message })
+    })
+  }
 }
