@@ -57,7 +57,9 @@ export function itemsByElement(list: ListType, items: readonly unknown[]): Map<P
   const found = new Map<PathElement, unknown[]>()
   for (const item of items) {
     const element = itemElement(list, item)
-    found.getOrInsert(element, []).push(item)
+    const same = found.get(element)
+    if (same === undefined) found.set(element, [item])
+    else same.push(item)
   }
   return found
 }
