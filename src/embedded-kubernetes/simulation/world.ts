@@ -29,8 +29,6 @@ import { type NodeSpec, nodeSpecs, renderNode } from './node-spec.ts'
 import { resolveTimings, type Timings } from './timings.ts'
 import { planSimulatedClaim } from './volumes.ts'
 
-export type { NodeSpec } from './node-spec.ts'
-
 const POLL_MS = 20
 /** The longest wait for the nodes. It is limited because a node may have been powered off, and workloads must still start. */
 const MAX_WAIT_MS = 5_000

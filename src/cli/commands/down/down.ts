@@ -1,15 +1,20 @@
 /** Implements `kobe down`, which stops a running `kobe up`, or the processes that a crashed `kobe up` left behind. */
 
 import { existsSync } from 'node:fs'
+import { basename } from 'node:path'
 import {
   describeRunningContainers,
   removeContainersOf,
 } from '../../../backends/embedded/containers/state-containers.ts'
+import { createEmbeddedBackend } from '../../../backends/embedded/embedded-backend.ts'
+import { createLauncher, memberNodeFlags } from '../../../backends/embedded/launcher.ts'
+import { stopMember } from '../../../backends/embedded/lifecycle/stop-all.ts'
 import { isAlive, type ProcessIdentity, signalProcess } from '../../../backends/embedded/processes/process-identity.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { plural } from '../../../base/plural.ts'
 import { shellQuoted } from '../../../base/shell-quoted.ts'
 import { systemClock } from '../../../kube/clock.ts'
+import { silentLog } from '../../../kube/log.ts'
 import {
   memberNames,
   refuseForeignEntries,
@@ -25,7 +30,6 @@ import { runningProcess } from '../../local-kobe/run-lock.ts'
 import { type HeldLease, settingsIfReadable, type UpSettings } from '../../local-kobe/settings.ts'
 import { confirm } from '../../terminal/choose.ts'
 import { EXIT, UserError, usageError } from '../../user-error.ts'
-import { stopLeftovers } from './leftovers.ts'
 
 const STOP_TIMEOUT_MS = 30_000
 const LEFT_ON_HOST =
@@ -203,4 +207,26 @@ function describe(stopped: boolean, left: number, dir: StateDir, lost: number): 
     return `${what}; embedded clusters that were in memory are gone. --purge removes the rest of the state.`
   const exception = lost > 0 ? `, but not the clusters of ${plural(lost, 'lease')}, which were in memory` : ''
   return `${what}; the state is kept${exception}.`
+}
+
+/** Stops the host and member processes that a crashed `kobe up` left running, keeps their files, and returns how many were running. */
+async function stopLeftovers(dir: StateDir): Promise<number> {
+  const common = { clock: systemClock, log: silentLog }
+  const backend = createEmbeddedBackend({ stateDir: dir.path, ...common })
+  const hosts = createLauncher({ stateDir: dir.path, nodeFlags: memberNodeFlags, ...common })
+  const name = basename(dir.host)
+  try {
+    const members = await backend.stopAll()
+    const host = await stopMember(() => hosts.stop(name, 'host'), systemClock)
+    const stuck = [...members.stuck, ...(host === 'stuck' ? ['the host API'] : [])]
+    if (stuck.length > 0) {
+      throw new UserError(`could not stop ${stuck.join(', ')}`, {
+        fix: 'find their processes with `ps`, kill them, and run `kobe down` again',
+      })
+    }
+    return members.running + (host === 'stopped' ? 1 : 0)
+  } finally {
+    await backend.close()
+    await hosts.close()
+  }
 }

@@ -3,10 +3,12 @@ import { childPath, indexPath, invalidError, requiredError } from '../schema/fie
 import { type JsonObject, own } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { isShared, objectAt, objectsAt, schemaOf, textAt } from './crd-spec.ts'
-import { checkColumn, checkSimplePath } from './validate-columns.ts'
 import { labelProblems } from './validate-names.ts'
 import { checkSchema } from './validate-schema.ts'
 import { checkSelectableFields } from './validate-selectable-fields.ts'
+
+const TYPES = ['boolean', 'date', 'integer', 'number', 'string']
+const FORMATS = ['byte', 'date', 'date-time', 'double', 'float', 'int32', 'int64', 'password']
 
 interface ScalePath {
   readonly field: string
@@ -183,4 +185,34 @@ function checkScale(subresources: JsonObject | undefined, path: string): FieldEr
     if (malformed.length > 0) return malformed
     return roots.some((root) => value.startsWith(root)) ? [] : [invalidError(at, value, detail)]
   })
+}
+
+/** Validates the additional printer columns of a CRD. */
+function checkColumn(column: JsonObject, path: string): FieldError[] {
+  return [
+    ...(textAt(column, 'name') === '' ? [requiredError(childPath(path, 'name'))] : []),
+    ...checkType(textAt(column, 'type'), childPath(path, 'type')),
+    ...checkFormat(textAt(column, 'format'), childPath(path, 'format')),
+    ...checkJsonPath(textAt(column, 'jsonPath'), childPath(path, 'JSONPath')),
+  ]
+}
+
+function checkType(type: string, field: string): FieldError[] {
+  const detail = `must be one of ${TYPES.join(',')}`
+  if (type === '') return [requiredError(field, detail)]
+  return TYPES.includes(type) ? [] : [invalidError(field, type, detail)]
+}
+
+function checkFormat(format: string, field: string): FieldError[] {
+  if (format === '' || FORMATS.includes(format)) return []
+  return [invalidError(field, format, `must be one of ${FORMATS.join(',')}`)]
+}
+
+function checkJsonPath(path: string, field: string): FieldError[] {
+  return path === '' ? [requiredError(field)] : checkSimplePath(path, field)
+}
+
+/** Checks that a JSONPath begins with a dot. */
+function checkSimplePath(path: string, field: string): FieldError[] {
+  return path.startsWith('.') ? [] : [invalidError(field, path, 'must be a simple json path starting with .')]
 }

@@ -1,8 +1,15 @@
 /** Maps each built-in group and kind to its strategy: the defaults and validation that its schema does not express. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
+import { ensureFields, setDefault } from '../fields.ts'
 import { NO_CLASSES } from '../priority-classes.ts'
 import { NOTHING_TAKEN } from '../service-addresses.ts'
+import { IMMUTABLE, immutable } from '../validation/field.ts'
+import { validateLabels } from '../validation/labels.ts'
+import { containerResource, validateAmounts } from '../validation/resources.ts'
+import { validateReplicaCounts } from '../validation/status.ts'
+import { cidr, dnsLabel, pathSegment, prefixedPath, subdomain, validateOnePerFamily } from '../validation/syntax.ts'
+import { validateSelectedPods } from '../validation/workload.ts'
 import {
   mutatingBindingStrategy,
   mutatingPolicyStrategy,
@@ -12,14 +19,11 @@ import {
 import { apiServiceStrategy } from './api-service.ts'
 import { signingRequestStrategy } from './certificate-signing-request.ts'
 import { configMapStrategy } from './config-map.ts'
-import { revisionStrategy } from './controller-revision.ts'
 import { cronJobStrategy } from './cron-job.ts'
 import { csiDriverStrategy } from './csi-driver.ts'
 import { csiNodeStrategy } from './csi-node.ts'
-import { storageCapacityStrategy } from './csi-storage-capacity.ts'
 import { daemonSetStrategy } from './daemon-set.ts'
 import { deploymentStrategy } from './deployment.ts'
-import { deviceClassStrategy } from './device-class.ts'
 import { endpointSliceStrategy } from './endpoint-slice.ts'
 import { endpointsStrategy } from './endpoints.ts'
 import { eventStrategy, newEventStrategy } from './event.ts'
@@ -27,36 +31,141 @@ import { flowSchemaStrategy } from './flow-schema.ts'
 import { autoscalerStrategy } from './horizontal-pod-autoscaler.ts'
 import { ingressStrategy } from './ingress.ts'
 import { ingressClassStrategy } from './ingress-class.ts'
-import { ipAddressStrategy } from './ip-address.ts'
 import { jobStrategy } from './job/strategy.ts'
-import { leaseStrategy } from './lease.ts'
 import { limitRangeStrategy } from './limit-range.ts'
 import { namespaceStrategy } from './namespace.ts'
 import { networkPolicyStrategy } from './network-policy.ts'
 import { nodeStrategy } from './node.ts'
 import { persistentVolumeStrategy } from './persistent-volume.ts'
 import { persistentVolumeClaimStrategy } from './persistent-volume-claim.ts'
+import { defaultPodTemplate } from './pod/defaults.ts'
+import { validateToleration } from './pod/scheduling.ts'
 import { createPodStrategy } from './pod/strategy.ts'
 import { podDisruptionBudgetStrategy } from './pod-disruption-budget.ts'
 import { podTemplateStrategy } from './pod-template.ts'
 import { priorityClassStrategy } from './priority-class.ts'
 import { priorityLevelStrategy } from './priority-level-configuration.ts'
-import { replicaSetStrategy } from './replica-set.ts'
 import { replicationControllerStrategy } from './replication-controller.ts'
 import { resourceClaimStrategy, resourceClaimTemplateStrategy } from './resource-claim.ts'
 import { resourceQuotaStrategy } from './resource-quota.ts'
 import { resourceSliceStrategy } from './resource-slice.ts'
 import { clusterRoleStrategy, roleStrategy } from './role.ts'
 import { clusterRoleBindingStrategy, roleBindingStrategy } from './role-binding.ts'
-import { runtimeClassStrategy } from './runtime-class.ts'
 import { secretStrategy } from './secret.ts'
 import { createServiceStrategy } from './service/strategy.ts'
-import { serviceCidrStrategy } from './service-cidr.ts'
 import { statefulSetStrategy } from './stateful-set.ts'
-import { storageClassStrategy } from './storage-class.ts'
-import { volumeAttachmentStrategy } from './volume-attachment.ts'
-import { volumeAttributesClassStrategy } from './volume-attributes-class.ts'
+import { storageClassStrategy, validateParameters } from './storage-class.ts'
 import { mutatingWebhookStrategy, validatingWebhookStrategy } from './webhook-configuration.ts'
+
+/** Validates VolumeAttributesClasses [k8s storage/v1]. */
+const volumeAttributesClassStrategy: Strategy = {
+  validate(attributes) {
+    attributes.onWrite.get('parameters').required('must contain at least one key/value pair')?.ifSet(validateParameters)
+  },
+  validateUpdate(next, old) {
+    for (const name of ['driverName', 'parameters'])
+      if (next.differs(old, name)) next.get(name).refuse(`updates to ${name} are forbidden.`)
+  },
+}
+
+/** Validates VolumeAttachments [k8s storage/v1]. */
+const volumeAttachmentStrategy: Strategy = {
+  validate(attachment) {
+    const source = attachment.get('spec.source')
+    if (source.keys().length !== 1)
+      source.missing('must specify exactly one of inlineVolumeSpec and persistentVolumeName')
+  },
+  validateUpdate: immutable('spec'),
+  validateStatus(attachment) {
+    for (const error of attachment.present('status.attachError', 'status.detachError'))
+      error.get('errorCode').atLeast(0)
+  },
+}
+
+/** Validates ServiceCIDRs [k8s networking/v1]. */
+const serviceCidrStrategy: Strategy = {
+  validate(range) {
+    range.get('spec.cidrs').required('at least one CIDR required')
+    for (const item of range.items('spec.cidrs')) item.is(cidr)
+    const what = 'IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64'
+    validateOnePerFamily(range.onWrite.get('spec.cidrs'), range.texts('spec.cidrs'), what)
+  },
+  // Existing CIDRs are immutable, but an update may append a CIDR of the other IP family.
+  validateUpdate(range, old) {
+    const after = range.items('spec.cidrs')
+    const before = old.items('spec.cidrs')
+    if (after.length < before.length) range.keeps(old, 'spec.cidrs')
+    for (const [index, { text }] of before.entries()) if (after[index]?.text !== text) after[index]?.invalid(IMMUTABLE)
+  },
+}
+
+/** Validates RuntimeClasses [k8s node/v1]. */
+const runtimeClassStrategy: Strategy = {
+  validate(runtime) {
+    runtime.get('handler').is(dnsLabel)
+    const overhead = runtime.onWrite.get('overhead')
+    const scheduling = runtime.onWrite.get('scheduling')
+    validateAmounts(overhead.get('limits').with(overhead.get('podFixed').value), containerResource)
+    validateLabels(scheduling.get('nodeSelector'))
+    scheduling.items('tolerations').forEach(validateToleration)
+  },
+  validateUpdate: immutable('handler'),
+}
+
+/** Defaults and validates ReplicaSets [k8s apps/v1]. */
+const replicaSetStrategy: Strategy = {
+  validateStatus: (object) => validateReplicaCounts(object, ['fullyLabeledReplicas']),
+  defaults(replicaSet) {
+    setDefault(ensureFields(replicaSet, 'spec'), 'replicas', 1)
+    defaultPodTemplate(ensureFields(replicaSet, 'spec'))
+  },
+  validate(replicaSet) {
+    replicaSet.notNegative('spec.replicas', 'spec.minReadySeconds')
+    validateSelectedPods(replicaSet.get('spec'), 'ReplicaSet')
+  },
+  validateUpdate: immutable('spec.selector'),
+}
+
+/** Validates Leases [k8s coordination/v1]. */
+const leaseStrategy: Strategy = {
+  validate(lease) {
+    lease.get('spec.leaseDurationSeconds').atLeast(1, 'must be greater than 0')
+    lease.notNegative('spec.leaseTransitions')
+  },
+}
+
+/** Validates IPAddresses [k8s networking/v1]. */
+const ipAddressStrategy: Strategy = {
+  validate(address) {
+    for (const part of address.get('spec.parentRef').present('resource', 'name', 'namespace'))
+      part.onWrite.is(pathSegment)
+  },
+  validateUpdate: immutable('spec.parentRef'),
+}
+
+/** Validates DeviceClasses [k8s resource/v1]. */
+const deviceClassStrategy: Strategy = {
+  validate(deviceClass) {
+    for (const config of deviceClass.items('spec.config')) config.get('opaque').required()
+    deviceClass.get('spec.extendedResourceName').is(prefixedPath)
+  },
+}
+
+/** Validates CSIStorageCapacities [k8s storage/v1]. */
+const storageCapacityStrategy: Strategy = {
+  validate(capacity) {
+    capacity.onWrite.get('storageClassName').is(subdomain)
+    capacity.onWrite.get('capacity').notNegativeAmount()
+  },
+  validateUpdate: immutable('nodeTopology', 'storageClassName'),
+}
+
+/** Validates ControllerRevisions [k8s apps/v1]. */
+const revisionStrategy: Strategy = {
+  validate: (revision) => revision.notNegative('revision'),
+  validateCreate: (revision) => revision.get('data').required('data is mandatory'),
+  validateUpdate: immutable('data'),
+}
 
 const ADMISSION = 'admissionregistration.k8s.io'
 const RBAC = 'rbac.authorization.k8s.io'
