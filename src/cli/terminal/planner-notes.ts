@@ -33,11 +33,8 @@ export function printCauses(
   told: readonly (string | undefined)[],
   describe = ({ reason, message }: PlannerNote): string => `${reason}: ${message}`,
 ): void {
-  const byMessage = new Map<string, PlannerNote[]>()
-  for (const note of notes.filter(({ reason, about }) => about !== undefined || !told.includes(reason))) {
-    const text = describe(note)
-    byMessage.set(text, [...(byMessage.get(text) ?? []), note])
-  }
+  const untold = notes.filter(({ reason, about }) => about !== undefined || !told.includes(reason))
+  const byMessage = Map.groupBy(untold, (note) => describe(note))
   if (byMessage.size > 0) output.line()
   for (const [text, same] of byMessage) {
     const objects = same.map(({ about = '' }) => about).filter((name) => !text.includes(name))

@@ -15,13 +15,10 @@ export interface Shortlist {
  */
 export function createShortlister({ hosts }: Snapshot): (pod: TrimmedPod) => Shortlist | undefined {
   const rankings = new Map<string, readonly { readonly host: Host; readonly free: number }[]>()
-  const roomiestFirst = (resource: string) => {
-    const ranking =
-      rankings.get(resource) ??
-      hosts.map((host) => ({ host, free: freeOn(host).get(resource) ?? 0 })).toSorted((a, b) => b.free - a.free)
-    rankings.set(resource, ranking)
-    return ranking
-  }
+  const roomiestFirst = (resource: string) =>
+    rankings.getOrInsertComputed(resource, () =>
+      hosts.map((host) => ({ host, free: freeOn(host).get(resource) ?? 0 })).toSorted((a, b) => b.free - a.free),
+    )
   const most = Math.floor(hosts.length / 10)
   return (pod) => {
     for (const [resource, amount] of requestsOf(pod)) {

@@ -49,11 +49,8 @@ export function installUnknownFields(app: FastifyInstance): void {
 }
 
 function firstUnknownFields({ body, routeOptions: { config, schema } }: FastifyRequest): string[] {
-  const names: string[] = []
-  for (const name of unknownFields(config.knownFields ?? schema?.body ?? {}, body, '')) {
-    if (names.push(name) === MAX_NAMED) break
-  }
-  return names
+  const fields = unknownFields(config.knownFields ?? schema?.body ?? {}, body, '')
+  return fields.take(MAX_NAMED).toArray()
 }
 
 function refusal(field: string, names: readonly string[]): ApiError {

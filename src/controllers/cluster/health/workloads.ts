@@ -76,13 +76,8 @@ function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: DaemonSet
 /** Counts the Pending and crash-looping pods of each workload. */
 function troubleOf({ facts }: CheckInput, pods: readonly TrimmedPod[]): ReadonlyMap<string, number> {
   const serving = new Set(facts.members.filter(isServing).map(({ name }) => name))
-  const counts = new Map<string, number>()
-  for (const pod of pods) {
-    if (!isInTrouble(pod, serving)) continue
-    const workload = ownerName(pod)
-    counts.set(workload, (counts.get(workload) ?? 0) + 1)
-  }
-  return counts
+  const troubled = pods.filter((pod) => isInTrouble(pod, serving))
+  return new Map([...Map.groupBy(troubled, ownerName)].map(([workload, { length }]) => [workload, length]))
 }
 
 function isInTrouble(pod: TrimmedPod, serving: ReadonlySet<string>): boolean {

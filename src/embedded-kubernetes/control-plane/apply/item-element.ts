@@ -54,12 +54,5 @@ function setElement(item: unknown): PathElement {
  * @throws FieldsError if an item cannot be identified.
  */
 export function itemsByElement(list: ListType, items: readonly unknown[]): Map<PathElement, unknown[]> {
-  const found = new Map<PathElement, unknown[]>()
-  for (const item of items) {
-    const element = itemElement(list, item)
-    const same = found.get(element)
-    if (same === undefined) found.set(element, [item])
-    else same.push(item)
-  }
-  return found
+  return Map.groupBy(items, (item) => itemElement(list, item))
 }

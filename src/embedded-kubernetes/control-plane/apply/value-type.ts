@@ -225,12 +225,10 @@ const roots = new WeakMap<Schema, ValueType>()
 export function objectType(kind: TypedKind): ValueType {
   const schema = kind.schema()
   if (kind.origin === 'builtin') return valueTypeOf(schema, { resolve: kind.resolve, preserve: false })
-  const known = roots.get(schema)
-  if (known !== undefined) return known
-  const root: Schema = { ...schema, 'x-kubernetes-embedded-resource': true }
-  const made = valueTypeOf(root, { resolve: kind.resolve, preserve: !kind.prune })
-  roots.set(schema, made)
-  return made
+  return roots.getOrInsertComputed(schema, () => {
+    const root: Schema = { ...schema, 'x-kubernetes-embedded-resource': true }
+    return valueTypeOf(root, { resolve: kind.resolve, preserve: !kind.prune })
+  })
 }
 
 export type Shape = 'map' | 'scalar' | 'list'

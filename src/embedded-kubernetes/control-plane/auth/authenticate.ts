@@ -84,11 +84,7 @@ const certificateUsers = new WeakMap<TLSSocket, UserInfo | 'invalid'>()
 function userOfCertificate(request: IncomingMessage): UserInfo | undefined {
   const { socket } = request
   if (!(socket instanceof TLSSocket)) return ANONYMOUS
-  let user = certificateUsers.get(socket)
-  if (user === undefined) {
-    user = readCertificate(socket)
-    certificateUsers.set(socket, user)
-  }
+  const user = certificateUsers.getOrInsertComputed(socket, () => readCertificate(socket))
   return user === 'invalid' ? undefined : user
 }
 

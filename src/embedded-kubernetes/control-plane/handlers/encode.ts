@@ -52,15 +52,11 @@ interface ListForm {
 export async function answerList(request: ApiRequest, entries: readonly Entry[], meta: ListMeta): Promise<Answer> {
   const { definition, media } = request
   const form = media.form === 'table' ? await tableForm(request, meta) : listForm(request, meta)
-  const views = viewsOf(definition, entries)
+  const views = entries.values().map((entry) => viewOf(definition, entry))
   const isLarge = entries.reduce((sum, { text }) => sum + text.length, 0) > PART_LENGTH
   if (!isLarge) return await encodeAnswer(media, 200, [...jsonParts(form, views)].join(''))
   if (media.encoding === 'json') return { status: 200, contentType: JSON_TYPE, body: jsonParts(form, views) }
   return { status: 200, contentType: YAML_TYPE, body: yamlParts(form, views) }
-}
-
-function* viewsOf(definition: ResourceDefinition, entries: readonly Entry[]): Generator<Entry> {
-  for (const entry of entries) yield viewOf(definition, entry)
 }
 
 function* jsonParts({ envelope, field, itemTexts }: ListForm, views: Iterable<Entry>): Generator<string> {

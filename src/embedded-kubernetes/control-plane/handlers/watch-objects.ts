@@ -104,11 +104,9 @@ function initialLines(stream: WatchStream, scope: Scope, watchList: boolean): Li
   const { core, namespace, query } = request
   const entries = core.store.collection(resource).entries(keyOf(namespace, ''))
   const end = watchList && isTrue(query.get('allowWatchBookmarks')) ? bookmarkEntry(request, true) : undefined
-  function* added(): Generator<StoreEvent> {
-    for (const entry of entries) yield { type: 'ADDED', resource, entry }
-  }
+  const added = entries.map((entry): StoreEvent => ({ type: 'ADDED', resource, entry }))
   function* lines(): Lines {
-    yield* linesOf(stream, scope, added())
+    yield* linesOf(stream, scope, added)
     if (end !== undefined) yield { type: 'BOOKMARK', view: end }
   }
   return lines()
