@@ -1,14 +1,29 @@
 /** Implements the backend `k3s`. Each member is a set of privileged pods on the host cluster, each with its own kubelet and containerd. */
+
+import type { ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import type { Backend } from '../backend.ts'
 import { createHostBackend, type HostBackendOptions } from '../parts/pods/host-backend.ts'
 import { MEMBER_KINDS } from '../parts/pods/kinds.ts'
 import type { HostDriver } from '../parts/pods/member.ts'
+import { FINGERPRINT_TARGET } from '../parts/render/manifest.ts'
 import { databaseName, removeDatabase } from './datastore.ts'
-import { k3sRenderer } from './k3s-renderer.ts'
 import { provision } from './provision.ts'
 import { isEphemeral, usesDatastore } from './render/input.ts'
+import { k3sWorkload } from './render/manifests.ts'
 import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
+
+/** @internal The parts of the backend that need no host cluster: its input to the spec hash, and its default readiness gates. */
+export const k3sRenderer: Pick<Backend, 'type' | 'fingerprint' | 'defaultGates'> = {
+  type: 'k3s',
+  fingerprint: (backend, cluster) => k3sWorkload({ ...FINGERPRINT_TARGET, backend, cluster }),
+  // The NodesReady gate counts servers as well as agents, because k3s servers are nodes too.
+  defaultGates: (cluster) => [
+    { type: 'NodesReady', count: Math.max(cluster.servers, 1) + (cluster.agents ?? 0) },
+    ...(hasNodeForDns(cluster) ? [{ type: 'DNSHealthy' } as const] : []),
+    { type: 'InClusterToken' },
+  ],
+}
 
 const CAPABILITIES = {
   supportsVerifiedDestroy: true,
@@ -40,3 +55,15 @@ const DRIVER: HostDriver = {
 }
 
 export const createK3sBackend = (options: HostBackendOptions): Backend => createHostBackend(DRIVER, options)
+
+/**
+ * Reports whether CoreDNS can be scheduled on some node. Agents are never tainted. On servers, the CoreDNS of k3s
+ * tolerates only the CriticalAddonsOnly and control-plane taints.
+ */
+function hasNodeForDns({ agents = 0, taints = [] }: ClusterTemplate): boolean {
+  const isTolerated = ({ key, effect }: (typeof taints)[number]): boolean =>
+    effect === 'PreferNoSchedule' ||
+    key === 'CriticalAddonsOnly' ||
+    (key === 'node-role.kubernetes.io/control-plane' && effect === 'NoSchedule')
+  return agents > 0 || taints.every(isTolerated)
+}

@@ -3,21 +3,34 @@
  * the syncer, which runs the guest cluster's pods on the host.
  */
 import { SERVICE_ACCOUNTS } from '../../api/builtin/core.ts'
+import { NODES } from '../../api/builtin/node.ts'
+import { PODS } from '../../api/builtin/pod.ts'
+import type { KubeObject } from '../../api/resource.ts'
+import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { entryOf } from '../../core/cleanup/object-state.ts'
-import type { Backend, UnsupportedSetting } from '../backend.ts'
+import { HOST_PROBLEM } from '../../core/sync/names.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import type { Backend, MemberProblem, UnsupportedSetting } from '../backend.ts'
+import { failed, retrying } from '../parts/pods/causes.ts'
 import { createHostBackend, type HostBackendOptions } from '../parts/pods/host-backend.ts'
 import { MEMBER_KINDS } from '../parts/pods/kinds.ts'
-import type { HostDriver } from '../parts/pods/member.ts'
+import type { HostDriver, HostMember } from '../parts/pods/member.ts'
 import { FINGERPRINT_TARGET } from '../parts/render/manifest.ts'
 import { findGuestObjects, guestNamespaceLoss, removeGuestNamespace, removeIngresses } from './guest-namespace.ts'
 import { hostNetworkReader, removeCiliumPolicy } from './host-network.ts'
-import { lostWhileStarting, reportedProblem } from './problems.ts'
 import { provision } from './provision.ts'
 import { isEphemeral, PLACEHOLDER_FACTS, usesStore } from './render/input.ts'
 import { allManifests } from './render/manifests.ts'
 import { leaveStore, reportStoreHealth } from './store.ts'
 import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
+
+/**
+ * The maximum length of a problem that a member reports in an annotation. It is limited because the guest's
+ * administrator can write that annotation too.
+ */
+const MAX_REPORT_LENGTH = 300
 
 interface VkobeBackendOptions extends HostBackendOptions {
   /** The syncer's image, from `KOBE_SYNC_IMAGE`. Without it, existing members are still checked and deleted, but none is created. */
@@ -84,4 +97,23 @@ export function createVkobeBackend(options: VkobeBackendOptions): Backend {
       return state
     },
   }
+}
+
+/** @internal Returns the problem that a member reports about itself, which the status of its pod does not show. */
+export function reportedProblem({ metadata }: KubeObject): MemberProblem | undefined {
+  const why = metadata.annotations?.[HOST_PROBLEM]?.slice(0, MAX_REPORT_LENGTH)
+  return why === undefined ? undefined : retrying(Reason.HostRefused, `the member reports that ${why}`)
+}
+
+/**
+ * Returns a failure if the host node of a starting member has stopped answering. The Node is checked because a pod that
+ * was never Ready keeps its status when its node fails. Such a member has no data yet, so it is safe to replace.
+ * @internal
+ */
+export async function lostWhileStarting({ host, target }: HostMember): Promise<MemberProblem | undefined> {
+  const name = host.cached(PODS, target.uid)[0]?.spec.nodeName
+  if (name === undefined || target.creationManifest !== undefined) return undefined
+  const node = await getIfPresent(host.client, NODES, { name })
+  if (findCondition(node?.status?.conditions, 'Ready')?.status !== 'Unknown') return undefined
+  return failed(Reason.MemberUnreachable, `host node ${name} stopped answering while the member was starting`)
 }

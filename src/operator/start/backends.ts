@@ -9,8 +9,9 @@ import type { Backend } from '../../backends/backend.ts'
 import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { destroyOrphans, hasOnlyOrphans } from '../../backends/embedded/lifecycle/orphans.ts'
 import type { OwnPod } from '../../backends/parts/pods/host-backend.ts'
+import type { VeleroSettings } from '../../backends/parts/velero/model.ts'
 import { sweepGuestNamespaces } from '../../backends/vkobe/guest-namespace.ts'
-import { processEnv, readEnvironment, readWebhookAllow } from '../../config.ts'
+import { processEnv, readEnvironment, readWebhookAllow, type Variables } from '../../config.ts'
 import { IN_CLUSTER_SERVER, inClusterServer } from '../../kube/client/in-cluster.ts'
 import type { ClosableKubeClient } from '../../kube/client/kube-client.ts'
 import { systemClock } from '../../kube/clock.ts'
@@ -18,7 +19,6 @@ import { keepWorkloadsOff } from '../../migrations/format-1-workloads.ts'
 import { type BackendContext, createBackends } from '../catalog.ts'
 import { readHostFeatures } from '../host-features.ts'
 import { compileCacheDir } from './compile-cache.ts'
-import { readVelero } from './velero-config.ts'
 
 export interface OpenBackends {
   readonly all: readonly Backend[]
@@ -101,5 +101,21 @@ function readOwnPod(): OwnPod {
     addresses: interfaces.filter(({ internal }) => !internal).map(({ address }) => address),
     // Keep only plain IP addresses. Kobe's NetworkPolicies cannot name a resolver that has an IPv6 zone or a non-standard port.
     resolvers: getServers().filter((address) => isIP(address) !== 0 && !address.includes('%')),
+  }
+}
+
+/**
+ * Returns Velero's settings, or undefined if no namespace is set.
+ * - `KOBE_VELERO_NAMESPACE`: where Velero's pods run. Without it, k3s and vkobe pools have no snapshots.
+ * - `KOBE_VELERO_IMAGE`, `KOBE_VELERO_PLUGIN_IMAGE`: the images of Velero and of its plugin for S3.
+ * @internal
+ */
+export function readVelero(env: Variables): VeleroSettings | undefined {
+  const namespace = env['KOBE_VELERO_NAMESPACE']
+  if (!namespace) return undefined
+  return {
+    namespace,
+    image: env['KOBE_VELERO_IMAGE'] || 'docker.io/velero/velero:v1.18.3',
+    pluginImage: env['KOBE_VELERO_PLUGIN_IMAGE'] || 'docker.io/velero/velero-plugin-for-aws:v1.14.3',
   }
 }

@@ -25,7 +25,6 @@ import { createBeforeRuns } from './before-run.ts'
 import { etcdQuorum, machinesRunning, nodesReady, pdbHeadroom } from './built-in.ts'
 import { cel } from './cel.ts'
 import type { AsyncCheck, Attempt, CheckFailure, CheckInput, SyncCheck } from './check.ts'
-import { controlPlane } from './control-plane.ts'
 import { http } from './http.ts'
 import { inTime } from './in-time.ts'
 import { job } from './job.ts'
@@ -34,6 +33,13 @@ import { nextReport, readReported, reportedFacts } from './reported.ts'
 import { type CheckState, currentState, recordResult, recordStreak } from './state.ts'
 import { changesNodes, everyMs, isStale, timeoutMs, verdictOf } from './timing.ts'
 import { workloads } from './workloads.ts'
+
+/** Checks that the API server's `/readyz` endpoint reports success. */
+const controlPlane: AsyncCheck = async (_, { session }) => {
+  if (session === undefined) return 'the API of the cluster cannot be reached'
+  await session.client.raw('GET', '/readyz?verbose')
+  return undefined
+}
 
 type Type = NodeHealthCheck['type']
 

@@ -1,15 +1,23 @@
 /** Maps each built-in group and kind to its strategy: the defaults and validation that its schema does not express. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
-import { ensureFields, setDefault } from '../fields.ts'
+import { at, ensureFields, isFields, setDefault } from '../fields.ts'
 import { NO_CLASSES } from '../priority-classes.ts'
 import { NOTHING_TAKEN } from '../service-addresses.ts'
-import { IMMUTABLE, immutable } from '../validation/field.ts'
-import { validateLabels } from '../validation/labels.ts'
+import { type Field, IMMUTABLE, immutable } from '../validation/field.ts'
+import { validateLabels, validateSelector, validateTemplateLabels } from '../validation/labels.ts'
 import { containerResource, validateAmounts } from '../validation/resources.ts'
-import { validateReplicaCounts } from '../validation/status.ts'
-import { cidr, dnsLabel, pathSegment, prefixedPath, subdomain, validateOnePerFamily } from '../validation/syntax.ts'
-import { validateSelectedPods } from '../validation/workload.ts'
+import { validateConditions, validateCounters, validateReplicaCounts } from '../validation/status.ts'
+import {
+  cidr,
+  dnsLabel,
+  pathSegment,
+  prefixedPath,
+  subdomain,
+  validateIntOrPercent,
+  validateOnePerFamily,
+} from '../validation/syntax.ts'
+import { validateLongRunning, validateSelectedPods } from '../validation/workload.ts'
 import {
   mutatingBindingStrategy,
   mutatingPolicyStrategy,
@@ -41,11 +49,9 @@ import { persistentVolumeClaimStrategy } from './persistent-volume-claim.ts'
 import { defaultPodTemplate } from './pod/defaults.ts'
 import { validateToleration } from './pod/scheduling.ts'
 import { createPodStrategy } from './pod/strategy.ts'
-import { podDisruptionBudgetStrategy } from './pod-disruption-budget.ts'
 import { podTemplateStrategy } from './pod-template.ts'
 import { priorityClassStrategy } from './priority-class.ts'
 import { priorityLevelStrategy } from './priority-level-configuration.ts'
-import { replicationControllerStrategy } from './replication-controller.ts'
 import { resourceClaimStrategy, resourceClaimTemplateStrategy } from './resource-claim.ts'
 import { resourceQuotaStrategy } from './resource-quota.ts'
 import { resourceSliceStrategy } from './resource-slice.ts'
@@ -56,6 +62,52 @@ import { createServiceStrategy } from './service/strategy.ts'
 import { statefulSetStrategy } from './stateful-set.ts'
 import { storageClassStrategy, validateParameters } from './storage-class.ts'
 import { mutatingWebhookStrategy, validatingWebhookStrategy } from './webhook-configuration.ts'
+
+/** Defaults and validates ReplicationControllers [k8s core/v1]. */
+const replicationControllerStrategy: Strategy = {
+  validateStatus: (object) => validateReplicaCounts(object, ['fullyLabeledReplicas']),
+  defaults(controller) {
+    const spec = ensureFields(controller, 'spec')
+    const labels = at(spec, 'template.metadata.labels')
+    setDefault(spec, 'replicas', 1)
+    if (isFields(labels)) {
+      setDefault(spec, 'selector', { ...labels })
+      controller.metadata.labels ??= { ...(labels as Record<string, string>) }
+    }
+    if (isFields(spec['template'])) defaultPodTemplate(spec)
+  },
+  validate(controller) {
+    const spec = controller.get('spec')
+    const selector = controller.get('spec.selector')
+    spec.notNegative('replicas', 'minReadySeconds')
+    if (selector.keys().length === 0) selector.missing()
+    if (!spec.get('template').required()) return
+    validateLongRunning(spec.get('template'), 'ReplicationController')
+    validateTemplateLabels(spec, { matchLabels: selector.value })
+  },
+}
+
+/** Validates PodDisruptionBudgets [k8s policy/v1]. */
+const podDisruptionBudgetStrategy: Strategy = {
+  validateStatus(budget) {
+    validateConditions(budget)
+    validateCounters(budget, 'observedGeneration')
+  },
+  validate(budget) {
+    const spec = budget.get('spec')
+    const bounds = spec.present('minAvailable', 'maxUnavailable')
+    if (bounds.length > 1) refuseBothBounds(spec)
+    for (const bound of bounds) validateIntOrPercent(bound)
+    validateSelector(spec.get('selector'))
+    spec.get('unhealthyPodEvictionPolicy').oneOf('AlwaysAllow', 'IfHealthyBudget')
+  },
+}
+
+function refuseBothBounds(spec: Field): void {
+  spec
+    .asStruct('MinAvailable', 'Selector', 'MaxUnavailable', 'UnhealthyPodEvictionPolicy')
+    .invalid('minAvailable and maxUnavailable cannot be both set')
+}
 
 /** Validates VolumeAttributesClasses [k8s storage/v1]. */
 const volumeAttributesClassStrategy: Strategy = {
