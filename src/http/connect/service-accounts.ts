@@ -53,14 +53,11 @@ interface GuestState {
 
 export function createServiceAccounts(clock: Clock, timeoutMs: number): ServiceAccounts {
   const states = new WeakMap<Guest, GuestState>()
-  const stateOf = (guest: Guest): GuestState => {
-    const state: GuestState = states.get(guest) ?? {
+  const stateOf = (guest: Guest): GuestState =>
+    states.getOrInsertComputed(guest, () => ({
       pending: new Map(),
       accepted: new LRUCache({ max: MAX_ACCEPTED_TOKENS }),
-    }
-    states.set(guest, state)
-    return state
-  }
+    }))
   return {
     async review(guest, token) {
       const { pending, accepted } = stateOf(guest)

@@ -56,8 +56,7 @@ function personalEntry<C extends Collection, Field extends keyof Item<C>>(
       const fields = fieldsFor(principal)
       if (fields === undefined) return undefined
       const key = JSON.stringify(fields)
-      if (!made.has(key)) made.set(key, JSON.stringify({ ...item, ...fields }))
-      return made.get(key)
+      return made.getOrInsertComputed(key, () => JSON.stringify({ ...item, ...fields }))
     },
   }
 }

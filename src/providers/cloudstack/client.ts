@@ -70,8 +70,7 @@ export class CloudStackClient {
    */
   listOnce<T>(listing: Listing<T>, params: Params = {}): Promise<readonly T[]> {
     const key = JSON.stringify([listing.command, params])
-    const items = this.#listings.getOrInsertComputed(key, () => this.list(listing, params))
-    return items as Promise<T[]>
+    return this.#listings.getOrInsertComputed(key, () => this.list(listing, params)) as Promise<T[]>
   }
 
   secretKeys(name: string): Promise<(key: string) => string> {

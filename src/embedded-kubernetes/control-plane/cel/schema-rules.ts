@@ -20,12 +20,10 @@ const NO_RULES: readonly CompiledRule[] = []
 export function compiledRules(schema: Schema, isRoot: boolean): readonly CompiledRule[] {
   const rules = schema['x-kubernetes-validations']
   if (rules === undefined) return NO_RULES
-  const known = compiled.get(schema)
-  if (known !== undefined) return known
-  const type = declareType(schema, isRoot || undefined)
-  const fresh = type === undefined ? NO_RULES : rules.map((rule) => compileRule(rule, type))
-  compiled.set(schema, fresh)
-  return fresh
+  return compiled.getOrInsertComputed(schema, () => {
+    const type = declareType(schema, isRoot || undefined)
+    return type === undefined ? NO_RULES : rules.map((rule) => compileRule(rule, type))
+  })
 }
 
 /** Returns the types of the variables that a rule may use, `self` and `oldSelf`. */
