@@ -12,6 +12,7 @@ import type { Timeline } from '../core/timeline/timeline.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
+import type { request } from '../net/request.ts'
 import type { ClientAt } from '../providers/provider.ts'
 import type { Choice, SkippedNode } from './choose-nodes.ts'
 import type { CordonedNode } from './cordoned-nodes.ts'
@@ -121,6 +122,7 @@ export interface Caller {
     readonly tickMs: number
     readonly id: string
     readonly log: Log
+    readonly request: typeof request
     readonly startHost: typeof startPrivateHost
     digestFor(id: string): string
   }

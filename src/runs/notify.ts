@@ -12,8 +12,8 @@ import type { MaintainRequest, RunError } from '../core/maintain/maintain-reques
 import { RUN_OBJECT } from '../core/maintain/record.ts'
 import { hasEnded, reasonOf } from '../core/nodes/state/operation.ts'
 import { isKubeError } from '../kube/errors.ts'
-import type { RunCluster } from './caller.ts'
-import { type FailedReceiver, RunNotifier, type RunReceiver } from './run-notifier.ts'
+import type { Caller, RunCluster } from './caller.ts'
+import { type FailedReceiver, RunNotifier } from './run-notifier.ts'
 import type { Session } from './session.ts'
 
 /**
@@ -32,7 +32,7 @@ async function clusterId({ client, server }: RunCluster): Promise<string> {
 export async function createNotifier(
   request: MaintainRequest,
   cluster: RunCluster,
-  all: readonly RunReceiver[],
+  { receivers: all, virtual }: Caller,
 ): Promise<RunNotifier> {
   const receivers = request.isDryRun || request.mode === 'abort' ? [] : all
   const uid = receivers.length === 0 ? '' : await clusterId(cluster)
@@ -42,6 +42,7 @@ export async function createNotifier(
     type: request.verb === 'retire' ? 'Retirement' : 'Maintenance',
     unfreeze: `kobe node unfreeze --context ${request.clusterOptions.includes('--context') ? asTyped(cluster.context) : 'CONTEXT'}`,
     clock: cluster.clock,
+    request: virtual?.request,
   })
 }
 

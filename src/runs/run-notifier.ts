@@ -6,11 +6,10 @@
 import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
 import type { Receiver } from '../api/v1alpha1/notifications.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
-import { type Endpoint, sendNotification } from '../controllers/notifications/send.ts'
+import { type Endpoint, type SendDeps, sendNotification } from '../controllers/notifications/send.ts'
 import type { ClusterRef } from '../core/notifications/payloads.ts'
 import { type Attempt, type Outbox, planOutbox, type Send } from '../core/notifications/plan-outbox.ts'
 import type { Notification } from '../core/notifications/transitions.ts'
-import type { Clock } from '../kube/clock.ts'
 import { environmentProxy } from '../net/request.ts'
 
 export interface RunReceiver extends Receiver {
@@ -22,14 +21,13 @@ export interface FailedReceiver {
   readonly why: string
 }
 
-interface NotifierOptions {
+interface NotifierOptions extends Pick<SendDeps, 'clock' | 'request'> {
   readonly receivers: readonly RunReceiver[]
   readonly cluster: ClusterRef
   /** What the messages call the operation. */
   readonly type: string
   /** The command line that lifts a freeze of the run. */
   readonly unfreeze: string
-  readonly clock: Clock
 }
 
 export class RunNotifier {
@@ -73,9 +71,14 @@ export class RunNotifier {
   }
 
   #deliver({ receiver, notification }: Send): void {
-    const { cluster, clock } = this.#options
+    const { cluster, clock, request } = this.#options
     const { id } = notification
-    const deps = { clock, proxyFor: environmentProxy, endpointOf: async () => (receiver as RunReceiver).endpoint }
+    const deps = {
+      clock,
+      request,
+      proxyFor: environmentProxy,
+      endpointOf: async () => (receiver as RunReceiver).endpoint,
+    }
     const send = { receiver, notification: this.#asOfRun(notification) }
     this.#attempts.set(receiver.name, { id })
     const sending = sendNotification(deps, cluster, send, new AbortController().signal).then((result) => {

@@ -72,7 +72,7 @@ export async function performRun(request: MaintainRequest, cluster: RunCluster, 
   const lock = new RunLock(cluster.client, caller.identity, cluster.clock)
   // A cancellation closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   const closer = addAbortListener(caller.cancel, () => lock.wasAcquired || cluster.client.close())
-  const session = { request, cluster, caller, lock, notifier: await createNotifier(request, cluster, caller.receivers) }
+  const session = { request, cluster, caller, lock, notifier: await createNotifier(request, cluster, caller) }
   try {
     await requireRights(session, RUN_RIGHTS)
     const until = caller.until()

@@ -13,7 +13,8 @@
  *   --no-shrink     print a scenario with a verdict as it is
  *   --way NAME      only the seeds of this way, such as rotation or scale-down
  *   --trace         print what happens, and do not shrink
- * Options of all but the last two:
+ * `npm run explore -- nights`: generated months of unattended patching. It takes --seeds, --seed and --trace too.
+ * Options of all but the last three:
  *   --mutants       instead: plant one defect after the other and see that each is caught
  *   --update        instead: write the golden logs anew
  *   --world NAME    only this world; may be given more than once
@@ -31,6 +32,7 @@ import type { Exploration } from './engine/model.ts'
 import { SUBJECTS } from './models.ts'
 import { ALL_DEFECTS } from './mutants/index.ts'
 import { runMutants } from './mutants/run-mutants.ts'
+import { runNights } from './nights/run-nights.ts'
 import { exploreIn, inParallel } from './run-worlds.ts'
 import { updateGoldenLogs } from './sequences/golden.ts'
 
@@ -60,11 +62,12 @@ export async function main(args: readonly string[]): Promise<number> {
   })
   if (positionals[0] === 'crash') return crash(values)
   if (positionals[0] === 'clusters') return clusters(values)
+  if (positionals[0] === 'nights') return nights(values)
   const [subject = 'pools', ...more] = positionals
   const worlds = SUBJECTS.get(subject)
   if (worlds === undefined || more.length > 0) {
     console.error(
-      `there is nothing to explore called ${positionals.join(' ')}: say ${[...SUBJECTS.keys()].join(', ')}, clusters or crash`,
+      `there is nothing to explore called ${positionals.join(' ')}: say ${[...SUBJECTS.keys()].join(', ')}, clusters, nights or crash`,
     )
     return 2
   }
@@ -103,6 +106,13 @@ async function clusters(values: ClustersValues): Promise<number> {
   }
   if (first.every(Number.isInteger) && Number.isInteger(seeds) && seeds > 0)
     return await runClusters({ ...values, first, seeds, shrinks: !values.trace && !values['no-shrink'] })
+  console.error('--seed and --seeds take whole numbers, and at least one seed must run')
+  return 2
+}
+
+async function nights({ seed, seeds, trace, json }: ClustersValues): Promise<number> {
+  if (/^\d+$/.test(seed) && /^[1-9]\d*$/.test(seeds))
+    return await runNights({ seeds: Array.from({ length: Number(seeds) }, (_, at) => Number(seed) + at), trace, json })
   console.error('--seed and --seeds take whole numbers, and at least one seed must run')
   return 2
 }

@@ -19,6 +19,7 @@ export interface SendDeps {
   /** Returns the address and keys of a receiver. It is called for every attempt. */
   readonly endpointOf: (receiver: Receiver) => Promise<Endpoint>
   readonly clock: Clock
+  readonly request?: typeof request | undefined
   readonly proxyFor: (url: URL) => URL | undefined
 }
 
@@ -50,7 +51,7 @@ export async function sendNotification(
     for (const payload of payloadsFor(receiver, cluster, notification)) {
       const body = JSON.stringify({ ...payload, routing_key: routingKey })
       const signature = signingKeys && signatureHeaders(signingKeys, notification.id, deps.clock.now(), body)
-      const response = await request(url.href, {
+      const response = await (deps.request ?? request)(url.href, {
         body,
         headers: { 'content-type': 'application/json', ...signature },
         signal: AbortSignal.any([stop, timeout]),

@@ -11,6 +11,7 @@ import { KubeError } from '../../../src/kube/errors.ts'
 import type { Log } from '../../../src/kube/log.ts'
 import type { Call, Caller, RunCluster } from '../../../src/runs/caller.ts'
 import { type Outcome, performRun } from '../../../src/runs/run.ts'
+import type { RunReceiver } from '../../../src/runs/run-notifier.ts'
 import { readRun } from '../../../src/runs/run-store.ts'
 import { FakeApiServer, type Stored } from '../../explore/clusters/api-server.ts'
 import type { FakeClock } from '../fakes/fake-clock.ts'
@@ -41,6 +42,10 @@ export interface VirtualRun {
   /** Returns the exit code of `--only-if` for a node. */
   readonly onlyIf?: (node: string) => number
   readonly selector?: NodeSelector | undefined
+  readonly until?: number
+  readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type'>[]
+  /** Gets each request to a receiver, and returns its HTTP status. */
+  readonly post?: (receiver: string, body: Stored) => number
   /** The run is cancelled as soon as this returns true. */
   readonly isCancelledWhen?: () => boolean
   /** The process is killed as soon as this returns true for the operation's status. */
@@ -122,9 +127,18 @@ async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRu
   const { cluster, log } = connect(world, life.signal)
   const seen: { plan?: Stored; status?: Stored; outcome?: Outcome; failure?: unknown } = {}
   const caller: Caller = {
-    ...{ identity: `process at ${clock.now()}`, host: 'laptop', receivers: [] },
+    ...{ identity: `process at ${clock.now()}`, host: 'laptop' },
+    receivers: (run.receivers ?? []).map((one) => ({
+      ...one,
+      endpoint: {
+        url: new URL(`http://127.0.0.1/${one.name}`),
+        routingKey: undefined,
+        signingKeys: undefined,
+        ca: undefined,
+      },
+    })),
     ...{ cancel: cancel.signal, kill: new AbortController().signal },
-    ...{ until: () => undefined, say: () => undefined, showCheck: () => undefined, keepReport: () => undefined },
+    ...{ until: () => run.until, say: () => undefined, showCheck: () => undefined, keepReport: () => undefined },
     surroundings: async () => ({ own: [], ownBootId: undefined, server: { host: 'virtual', addresses: [] } }),
     confirm: async () => undefined,
     causeOf: ({ message }) => message,
@@ -147,6 +161,10 @@ async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRu
     },
     virtual: {
       ...{ tickMs: STEP_MS, id: `maintain-${clock.now()}`, log, digestFor: (id) => `${id} ${script}` },
+      async request(url, { body }) {
+        const status = life.signal.aborted ? 500 : run.post!(new URL(url).pathname.slice(1), JSON.parse(String(body)))
+        return { status, headers: { 'retry-after': '1' } } as Stored
+      },
       startHost: async () => ({ client: new FakeApiServer(cluster.clock).client(), close: async () => undefined }),
     },
   }

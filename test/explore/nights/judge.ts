@@ -1,0 +1,118 @@
+/** Holds the nights of a month to five rules. It knows which command has run on which machine, and takes nothing from Kobe's records. */
+
+import { COMMAND_MS, type Night, WINDOW_MS } from './live-month.ts'
+import type { Month } from './month.ts'
+
+export const RULES = ['Truth', 'NoSilence', 'NoHarm', 'Progress', 'NoFalseAlarm'] as const
+
+export interface Violation {
+  readonly rule: (typeof RULES)[number]
+  readonly night: number
+  readonly message: string
+}
+
+/** Returns what is wrong with one night. */
+type Rule = (night: Night, index: number, nights: readonly Night[], month: Month) => (string | false)[]
+
+const patchedIn = ({ commands }: Night): string[] =>
+  commands.flatMap(({ node, hasSucceeded }) => (hasSucceeded ? node : []))
+const bodiesOf = ({ messages }: Night, channel: string) =>
+  messages.flatMap((one) => (one.channel === channel ? one.body : []))
+const hasSent = (night: Night, event: string): boolean =>
+  bodiesOf(night, 'webhook').some((body) => body.event === event)
+const hasBeaten = (night: Night): boolean => bodiesOf(night, 'heartbeat').length > 0
+const hasPaged = (night: Night): boolean => bodiesOf(night, 'pagerduty').some((body) => body.event_action === 'trigger')
+const isBeforeFaults = ({ faults }: Month, index: number): boolean => faults.every(({ from }) => index < from)
+
+const truth: Rule = (night, index, nights) => {
+  const patched = patchedIn(night)
+  // N55 speaks of the chosen nodes. One that becomes due during an unfinished run may wait for the next run.
+  const first = nights.slice(0, index).findLastIndex((one) => one.exit === 'Ok' && !hasSent(one, 'Unfinished')) + 1
+  const left = night.due.filter(
+    (node) => !patched.includes(node) && nights.slice(first, index).every(({ due }) => due.includes(node)),
+  )
+  const hasFailure = night.commands.some(({ hasSucceeded }) => !hasSucceeded)
+  const isSound = (node: string): boolean => !night.commands.some((one) => one.node === node && one.isBad)
+  // A night may finish a turn whose command has run while an earlier night was killed.
+  const earlier = nights.slice(0, index).flatMap((one) => (one.exit === 'Killed' ? patchedIn(one) : []))
+  const unearned = night.claimed.filter((node) => ![...patched, ...earlier].includes(node))
+  const unclaimed =
+    night.exit === 'Killed' ? [] : patched.filter((node) => isSound(node) && !night.claimed.includes(node))
+  const saysSuccess =
+    hasSent(night, 'Succeeded') || bodiesOf(night, 'slack').some(({ text }) => / succeeded: /.test(text))
+  return [
+    saysSuccess && left.length > 0 && `a message says Succeeded, but ${left} are still due`,
+    night.exit === 'Ok' &&
+      left.length > 0 &&
+      !hasSent(night, 'Unfinished') &&
+      `it exits with 0, but ${left} are still due`,
+    hasSent(night, 'Unfinished') &&
+      (hasFailure || night.claimed.length === 0) &&
+      'Unfinished hides that the night has failed',
+    hasBeaten(night) && hasFailure && 'the heartbeat is called although a command has failed',
+    hasBeaten(night) &&
+      left.length > 0 &&
+      night.claimed.length === 0 &&
+      'the heartbeat is called although no due node was finished',
+    night.exit === 'Failed' &&
+      bodiesOf(night, 'slack').every(({ text }) => / started$/.test(text)) &&
+      'it exits with 9, and tells chat nothing',
+    unearned.length > 0 && `${unearned} claim a success that no command has earned`,
+    unclaimed.length > 0 && `${unclaimed} are patched, and do not say so`,
+  ]
+}
+
+const noSilence: Rule = (night, index, nights) => {
+  const two = nights.slice(Math.max(0, index - 1), index + 1)
+  if (two.length < 2 || two.some((one) => patchedIn(one).length > 0)) return []
+  // A heartbeat that was never called has not stopped, because no service would be waiting for it.
+  const hasStopped = !hasBeaten(night) && nights.some(hasBeaten)
+  const said = JSON.stringify(two.map(({ messages }) => messages))
+  const forgotten = night.due.filter((node) => two.every(({ due }) => due.includes(node)) && !said.includes(node))
+  return [!hasStopped && forgotten.length > 0 && `${forgotten} have been due for two nights, and nobody is told`]
+}
+
+const noHarm: Rule = ({ opens, commands, drains }, index, nights) => {
+  const late = [...drains, ...commands].filter(({ at }) => at < opens || at >= opens + WINDOW_MS)
+  const brokenBy = (count: number): Set<string> =>
+    new Set(nights.slice(0, count).flatMap((one) => one.commands.flatMap(({ node, isBad }) => (isBad ? node : []))))
+  const broken = brokenBy(index + 1)
+  // N56 lets another node go first after the first one has failed.
+  const allowed = nights.slice(0, index).some((one) => one.commands[0]?.isBad && !one.commands[0].hasSucceeded) ? 2 : 1
+  return [
+    late.length > 0 && `work begins on ${[...new Set(late.map(({ node }) => node))]} outside of the window`,
+    broken.size > Math.max(allowed, brokenBy(index).size) && `the bad script has reached ${[...broken]}`,
+  ]
+}
+
+const progress: Rule = (night, index, nights, month) => {
+  const deadline = index + Math.ceil(night.due.length / Math.ceil(WINDOW_MS / COMMAND_MS)) + 2
+  if (deadline > nights.length || !isBeforeFaults(month, deadline - 1)) return []
+  const patched = nights.slice(index, deadline).flatMap(patchedIn)
+  const left = night.due.filter((node) => !patched.includes(node))
+  return [left.length > 0 && `${left} are not patched within ${deadline - index} nights`]
+}
+
+const noFalseAlarm: Rule = (night, index, _nights, month) =>
+  isBeforeFaults(month, index)
+    ? [
+        !hasBeaten(night) && 'a sound night does not call the heartbeat',
+        hasPaged(night) && 'a sound night pages somebody',
+        night.exit !== 'Ok' && `a sound night ends as ${night.exit}`,
+      ]
+    : []
+
+const JUDGES: Record<Violation['rule'], Rule> = {
+  Truth: truth,
+  NoSilence: noSilence,
+  NoHarm: noHarm,
+  Progress: progress,
+  NoFalseAlarm: noFalseAlarm,
+}
+
+export const judgeNights = (month: Month, nights: readonly Night[]): Violation[] =>
+  nights.flatMap((night, index) =>
+    RULES.flatMap((rule) =>
+      JUDGES[rule](night, index, nights, month).flatMap((message) => (message ? { rule, night: index, message } : [])),
+    ),
+  )

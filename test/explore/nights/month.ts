@@ -1,0 +1,45 @@
+/** Generates what happens to a cluster that is patched every night, and that nobody watches. */
+
+import { seededRandom } from '../../support/fixtures/seeded-random.ts'
+
+export const NIGHTS = 12
+/** A node is due once its last patch is older than this. */
+export const OLDER_THAN_DAYS = 6
+
+/** These last from one night to another. */
+const LASTING = ['failing', 'blocked', 'longJob', 'dying', 'frozen', 'receiversFail'] as const
+/** These happen once. A script stays edited or bad. */
+const SINGLE = ['rebuilt', 'joins', 'killed', 'late', 'cancelled', 'edited', 'badScript'] as const
+
+export interface Fault {
+  readonly kind: (typeof LASTING)[number] | (typeof SINGLE)[number]
+  readonly node: string
+  /** The first night of the fault, and the first one without it. */
+  readonly from: number
+  readonly to: number
+  /** How long after its start a run is killed or cancelled. */
+  readonly seconds: number
+}
+
+export interface Month {
+  readonly seed: number
+  readonly workers: number
+  readonly maxFailed: number
+  readonly faults: readonly Fault[]
+}
+
+export function generateMonth(seed: number): Month {
+  const random = seededRandom(seed)
+  const below = (limit: number): number => Math.floor(random() * limit)
+  // The first numbers of neighbouring seeds are alike.
+  for (let skipped = 0; skipped < 4; skipped++) random()
+  const workers = 4 + below(3)
+  const kinds: Fault['kind'][] = [...LASTING, ...SINGLE]
+  const faults = Array.from({ length: below(4) }, (): Fault => {
+    const kind = kinds.splice(below(kinds.length), 1)[0]!
+    const from = below(NIGHTS - 3)
+    const length = (LASTING as readonly string[]).includes(kind) ? 1 + below(NIGHTS) : 1
+    return { kind, node: `worker-${1 + below(workers)}`, from, to: from + length, seconds: 2 + below(110) }
+  })
+  return { seed, workers, maxFailed: below(3), faults }
+}
