@@ -37,6 +37,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/kept-scenarios',
   'nodes/live-clusters',
   'nodes/make-room',
+  'nodes/nights',
   'nodes/retire',
   'nodes/retire-replace',
   'nodes/results',

@@ -8,7 +8,7 @@ import { isControlNode } from '../api/node-facts.ts'
 import { plural } from '../base/plural.ts'
 import { describeEnding } from '../core/maintain/checks.ts'
 import { roomForFailures } from '../core/maintain/failures.ts'
-import { askTimeoutMs, type RunError, refusal } from '../core/maintain/maintain-request.ts'
+import { askTimeoutMs, quotingRefusal, type RunError } from '../core/maintain/maintain-request.ts'
 import { playbookLimit, reachesNode } from '../core/maintain/playbook.ts'
 import type { CommandOutcome } from '../core/maintain/record.ts'
 import type { CommandValues } from '../core/maintain/targets.ts'
@@ -95,7 +95,7 @@ export async function askOnlyIf(
   const refusals = answers.filter(({ isRefusal }) => isRefusal)
   const skip = toSkip(nodes, refusals)
   if (refusals.length > (skip === undefined ? 0 : tolerated))
-    throw refusal(
+    throw quotingRefusal(
       'the run is refused, because --only-if gave no answer',
       refusals.map(describeAnswer).join('; '),
       `make it exit with 0 for a node that needs work, and with 1 for one that does not; nothing was changed`,
@@ -131,7 +131,7 @@ export async function requirePlaysFor(session: AskingSession, nodes: readonly No
   const missed = answers.filter(({ isRefusal }) => isRefusal)
   const skip = toSkip(nodes, missed)
   if (missed.length > 0)
-    throw refusal(
+    throw quotingRefusal(
       'the run is refused, because `ansible-playbook --list-hosts` does not show that a play reaches every node',
       missed.map(describeAnswer).join('; '),
       `check the inventory (-i) and the \`hosts\` of the plays, or add --skip-host-check if the playbook adds its hosts as it runs; nothing was changed`,

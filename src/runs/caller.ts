@@ -6,6 +6,7 @@ import type { RunError } from '../core/maintain/maintain-request.ts'
 import type { NodeChanges } from '../core/maintain/node-changes.ts'
 import type { CommandOutcome, RunRecord } from '../core/maintain/record.ts'
 import type { CommandValues, Surroundings } from '../core/maintain/targets.ts'
+import type { Progress } from '../core/maintain/verdict.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Note } from '../core/plan.ts'
 import type { Timeline } from '../core/timeline/timeline.ts'
@@ -74,7 +75,7 @@ export interface RunResult extends NodeChanges {
   readonly resumable: boolean
 }
 
-export interface Ending {
+export interface Ending extends Progress {
   readonly record: RunRecord
   readonly operation: NodeOperation | undefined
   readonly timeline: Timeline | undefined

@@ -24,12 +24,13 @@ import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../co
 import { type Repair, repairOfNodes } from '../core/maintain/repair.ts'
 import { describeRequest } from '../core/maintain/requests.ts'
 import { howToReplaceSuspects, type RetirementResult, retirementResult } from '../core/maintain/retirement-checks.ts'
+import type { LeftOutNode } from '../core/maintain/verdict.ts'
 import { leaderClient } from '../kube/election/leader-client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { Ending, RunResult } from './caller.ts'
 import { cordonedNodes } from './cordoned-nodes.ts'
 import type { Ended, Run } from './follow-run.ts'
-import { leftOutError, nodesInTheWay } from './left-out.ts'
+import { leftOutError, nodesInTheWay, openNodes } from './left-out.ts'
 import { listNodes, releaseNodes } from './node-marks.ts'
 import { unreleasedError, withRetries } from './session.ts'
 
@@ -185,6 +186,8 @@ export async function endRun(run: Run, ended: Ended | undefined): Promise<Ending
     result: cleaned?.result,
     remedy: cleaned && ended?.phase === 'Failed' ? remedyOfRun(run, cleaned, ended) : undefined,
     error,
+    finished: cleaned?.result.done.filter((node) => !run.finishedBefore.has(node)) ?? [],
+    left: cleaned ? nodesLeft(run, cleaned, ended) : [],
     remaining: cleaned?.result.done.filter((node) => runner.hasNode(node)) ?? [],
   }
 }
@@ -214,15 +217,16 @@ function remedyOfRun(run: Run, cleaned: CleanedUp, ended: Ended | undefined): st
   return [doubt, repair, next].filter(Boolean).join('; then ')
 }
 
-function undoneError(run: Run, { result, nodes }: CleanedUp, ended: Ended): RunError | undefined {
+function nodesLeft(run: Run, { result, nodes }: CleanedUp, ended: Ended | undefined): LeftOutNode[] {
   const { record } = run.store
-  const causeOf = (name: string) => ended.result?.leftOut?.find((one) => one.name === name)
-  const open = result.notDone.filter((name) => record.options.retirement || !isSkipped(record, name))
-  return leftOutError(
-    run,
-    open.map((name) => causeOf(name) ?? { name, message: 'it is not done' }),
-    nodes,
-  )
+  const causeOf = (name: string): LeftOutNode => {
+    const cause = ended?.result?.leftOut?.find((one) => one.name === name) ?? { name, message: 'it is not done' }
+    // The end of the time only ends a wait, whose reason is the cause.
+    const wait = 'reason' in cause && cause.reason === NodeReason.WindowClosed && ended?.lastState
+    return wait ? { ...cause, message: `${cause.message}, and its last state was: ${withoutCodes(wait)}` } : cause
+  }
+  const undone = result.notDone.filter((name) => record.options.retirement || !isSkipped(record, name))
+  return openNodes(run, undone.map(causeOf), nodes)
 }
 
 function failure(run: Run, cleaned: CleanedUp, ended: Ended, why: string | undefined): RunError {
@@ -241,18 +245,21 @@ function failure(run: Run, cleaned: CleanedUp, ended: Ended, why: string | undef
   )
 }
 
+function postponement(run: Run, cleaned: CleanedUp): RunError {
+  const end = run.endsWithWindow ? 'the window has closed' : 'the time of --until has passed'
+  return new RunError('Postponed', `${end}, with ${plural(cleaned.result.notDone.length, 'node')} to go`, {
+    why:
+      run.lock.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`).join('; ') || undefined,
+    fix: howToGoOn(run, cleaned),
+    isUnfinished: true,
+  })
+}
+
 function errorOf(run: Run, cleaned: CleanedUp, ended: Ended | undefined): RunError | undefined {
-  const { resumable, unreleased, notDone } = cleaned.result
+  const { resumable, unreleased } = cleaned.result
   if (ended?.phase === 'Succeeded' && unreleased.length > 0) return unreleasedError(run, unreleased)
-  if (isPostponed(run, ended))
-    return new RunError('Postponed', `the time of --until has passed, with ${plural(notDone.length, 'node')} to go`, {
-      why:
-        run.lock.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`).join('; ') ||
-        undefined,
-      fix: howToGoOn(run, cleaned),
-      isUnfinished: true,
-    })
-  if (ended?.phase === 'Succeeded' && !resumable) return undoneError(run, cleaned, ended)
+  if (isPostponed(run, ended)) return postponement(run, cleaned)
+  if (ended?.phase === 'Succeeded' && !resumable) return leftOutError(run, nodesLeft(run, cleaned, ended))
   const cause = ended && run.caller.causeOf(ended)
   const why = cause && [cause, ...run.checks.lastLinesFor(cause)].join('. ')
   return ended && ended.phase !== 'Cancelled'

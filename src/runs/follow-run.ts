@@ -23,9 +23,14 @@ export interface Run extends Session {
   readonly skipped: readonly SkippedNode[]
   /** The nodes that the plan has found blocked. */
   readonly blocked: readonly string[]
+  readonly finishedBefore: ReadonlySet<string>
 }
 
-export type Ended = NodeOperationStatus & { readonly reason: string | undefined }
+export interface Ended extends NodeOperationStatus {
+  readonly reason: string | undefined
+  /** The operation's last message before the run's time ended. */
+  readonly lastState: string | undefined
+}
 
 const TICK_MS = 250
 
@@ -102,6 +107,7 @@ export async function followRun(run: Run, plan: RolloutPlan): Promise<Ended | un
   const mustGiveUp = watchLock(run)
   const stopped = new AbortController()
   let lastNote = ''
+  let lastState: string | undefined
   await runner.begin((_about, { type, reason, message }) => {
     // A repeated message is shown once, because the failure of a node is reported again as the failure of the operation.
     if (message !== lastNote) follower.note({ reason, message, level: type === 'Warning' ? type : 'Info' })
@@ -110,9 +116,11 @@ export async function followRun(run: Run, plan: RolloutPlan): Promise<Ended | un
   const polling = keepPolling(run, stopped.signal)
   const show = (): void => {
     const { operation } = runner
+    if (operation === undefined) return
     // The end is reported after the cleanup, which may still fail.
-    if (operation && !hasEnded(operation)) notifier.observe(operation)
-    if (operation) follower.operation(operation, store.record)
+    if (!hasEnded(operation)) notifier.observe(operation)
+    follower.operation(operation, store.record)
+    if (cluster.clock.now() < (run.until ?? 0)) lastState = operation.status?.message
   }
   while (!runner.isOver && !caller.kill.aborted && !lock.lost && !mustGiveUp()) {
     if (caller.cancel.aborted && !runner.operation?.spec.cancel) await runner.cancel()
@@ -124,5 +132,5 @@ export async function followRun(run: Run, plan: RolloutPlan): Promise<Ended | un
   show()
   const { operation, isOver } = runner
   await follower.done(isOver)
-  return isOver && operation ? { ...operation.status, reason: reasonOf(operation) } : undefined
+  return isOver && operation ? { ...operation.status, reason: reasonOf(operation), lastState } : undefined
 }

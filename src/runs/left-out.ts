@@ -10,13 +10,12 @@ import { nodeSaysDoNotDisrupt } from '../core/drain/do-not-disrupt.ts'
 import { failedTurns } from '../core/maintain/failures.ts'
 import { invalid, RunError } from '../core/maintain/maintain-request.ts'
 import { nodesByName, nodesDownAgain } from '../core/maintain/node-changes.ts'
-import { isSkipped } from '../core/maintain/record.ts'
+import { isFinished, isSkipped, type RunRecord } from '../core/maintain/record.ts'
 import { RUNS_KOBE } from '../core/maintain/targets.ts'
+import { type LeftOutNode, MAX_NAMED } from '../core/maintain/verdict.ts'
 import type { Ended, Run } from './follow-run.ts'
 import type { StoredRun } from './run-store.ts'
 import type { Session } from './session.ts'
-
-const MAX_NAMED = 20
 
 /**
  * Throws if `--skip` names anything but a worker, because a misspelt name would let the command run on the node that
@@ -38,27 +37,31 @@ export function requireWorkersToSkip(
   }
 }
 
-interface LeftOutNode {
-  readonly name: string
-  readonly reason?: string
-  readonly message: string
-}
+/** Returns the nodes that an unfinished run has yet to finish. */
+export const waitingNodes = (record: RunRecord | undefined): LeftOutNode[] =>
+  record?.nodes
+    ?.filter((name) => !isFinished(record.commands.get(name)) && !isSkipped(record, name))
+    .map((name) => ({ name, message: 'it is not done' })) ?? []
 
-/**
- * Returns an error if nodes were left out that the user has not excluded. A schedule may run in the cluster, and then on another
- * node each time, so its own node is only named.
- */
-export function leftOutError(
-  { caller, request }: Session,
+/** Returns those of the nodes that the user has not excluded. */
+export function openNodes(
+  { request }: Session,
   leftOut: readonly LeftOutNode[],
   nodes: readonly Node[],
-): RunError | undefined {
+): LeftOutNode[] {
   const byName = nodesByName(nodes)
-  const open = leftOut.filter(
+  return leftOut.filter(
     ({ name, reason }) =>
       reason !== NodeReason.SkippedByName &&
       !(request.isScheduled && nodeSaysDoNotDisrupt(byName.get(name)?.metadata.annotations)),
   )
+}
+
+/**
+ * Returns the error for these open nodes, if there are any. A schedule may run in the cluster, and then on another node each
+ * time, so its own node is only named.
+ */
+export function leftOutError({ caller, request }: Session, open: readonly LeftOutNode[]): RunError | undefined {
   const names = open.map(({ name }) => name)
   if (names.length === 0) return undefined
   if (request.isScheduled && open.every(({ message }) => message === RUNS_KOBE)) {

@@ -6,7 +6,7 @@
 import type { Node } from '../api/builtin/node.ts'
 import type { AsyncCheck } from '../controllers/cluster/health/check.ts'
 import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../core/maintain/checks.ts'
-import { askTimeoutMs, refusal } from '../core/maintain/maintain-request.ts'
+import { askTimeoutMs, quotingRefusal } from '../core/maintain/maintain-request.ts'
 import type { CommandOutcome, RunOptions } from '../core/maintain/record.ts'
 import { valuesOf } from '../core/maintain/targets.ts'
 import { named } from '../core/nodes/state/problem.ts'
@@ -71,7 +71,7 @@ export class RunChecks {
   async requireHealthyService(): Promise<void> {
     const failures = await this.#failuresOf(({ role }) => role === 'Service', undefined)
     if (failures !== '')
-      throw refusal(
+      throw quotingRefusal(
         'the run is refused, because a service check fails before any change',
         failures,
         'repair the service or the check; nothing was changed',
@@ -91,7 +91,7 @@ export class RunChecks {
   async requireWorkingNodeChecks(node: Node | undefined): Promise<void> {
     const failures = node && (await this.#failuresOf(judgesOneNode, node))
     if (failures)
-      throw refusal(
+      throw quotingRefusal(
         'the run is refused, because a check fails for a node that is not changed yet',
         failures,
         'repair the node or the check; nothing was changed',

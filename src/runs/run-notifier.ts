@@ -7,6 +7,7 @@ import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
 import type { Receiver } from '../api/v1alpha1/notifications.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Endpoint, type SendDeps, sendNotification } from '../controllers/notifications/send.ts'
+import type { Verdict } from '../core/maintain/verdict.ts'
 import type { ClusterRef } from '../core/notifications/payloads.ts'
 import { type Attempt, type Outbox, planOutbox, type Send } from '../core/notifications/plan-outbox.ts'
 import type { Notification } from '../core/notifications/transitions.ts'
@@ -14,6 +15,8 @@ import { environmentProxy } from '../net/request.ts'
 
 export interface RunReceiver extends Receiver {
   readonly endpoint: Endpoint
+  /** A heartbeat is a webhook that gets only `Succeeded` and `Unfinished`, also from a run that had nothing to do. */
+  readonly isHeartbeat?: boolean
 }
 
 export interface FailedReceiver {
@@ -26,9 +29,16 @@ interface NotifierOptions extends Pick<SendDeps, 'clock' | 'request'> {
   readonly cluster: ClusterRef
   /** What the messages call the operation. */
   readonly type: string
+  /** Why the user has started the run. */
+  readonly reason: string | undefined
   /** The command line that lifts a freeze of the run. */
   readonly unfreeze: string
 }
+
+type LastEvent = Verdict & { readonly remedy: string | undefined }
+
+/** How long the end of a run waits for a receiver that fails. */
+const MAX_RETRY_MS = 60_000
 
 export class RunNotifier {
   readonly #options: NotifierOptions
@@ -37,33 +47,48 @@ export class RunNotifier {
   readonly #failures = new Map<string, string>()
   #outbox: Outbox = { seen: [], pending: [] }
   #operation: NodeOperation | undefined
-  #remedy: string | undefined
+  #last: LastEvent | undefined
+  #receivers: readonly RunReceiver[]
 
   constructor(options: NotifierOptions) {
     this.#options = options
+    this.#receivers = options.receivers.map((one) => (one.isHeartbeat ? { ...one, events: ['Succeeded'] } : one))
   }
 
   /** Queues the events since the last call, and starts the deliveries that are due. It never waits for a receiver. */
   observe(operation: NodeOperation): void {
-    const { receivers, clock } = this.#options
+    const { clock } = this.#options
+    const receivers = this.#receivers
     if (receivers.length === 0) return
     this.#operation = operation
     const observed = { receivers, operations: [operation], outbox: this.#outbox, attempts: this.#attempts }
-    const { actions, status } = planOutbox(observed, clock.now())
+    const { actions, status } = planOutbox({ ...observed, amend: (one) => this.#asOfRun(one) }, clock.now())
     this.#outbox = status ?? this.#outbox
     for (const [name, { result }] of this.#attempts) if (result !== undefined) this.#attempts.delete(name)
     for (const send of actions) this.#deliver(send)
   }
 
   /**
-   * Sends the last event, and returns the receivers that have missed any. Each receiver is tried until it fails once
-   * more, so that the end of the run waits for no backoff.
+   * Sends the last event, and returns the receivers that have missed any. A run that had nothing to do `isIdle`. It only
+   * calls heartbeats and resolves alerts, because a message on each such night would drown the others.
    */
-  async finish(operation: NodeOperation, remedy: string | undefined): Promise<FailedReceiver[]> {
-    this.#remedy = remedy
-    this.#outbox = { ...this.#outbox, pending: this.#outbox.pending.map((one) => ({ ...one, dueAt: 0 })) }
-    this.observe(operation)
-    while (this.#sending.size > 0) await Promise.all(this.#sending)
+  async finish(
+    operation: NodeOperation,
+    last: LastEvent,
+    { isIdle, signal }: { isIdle: boolean; signal: AbortSignal },
+  ): Promise<FailedReceiver[]> {
+    const { clock } = this.#options
+    const deadline = clock.now() + MAX_RETRY_MS
+    this.#last = last
+    if (isIdle) this.#receivers = this.#receivers.filter(({ type, isHeartbeat }) => isHeartbeat || type === 'pagerDuty')
+    this.#outbox = { ...this.#outbox, pending: this.#outbox.pending.map((one) => ({ ...one, failures: 0, dueAt: 0 })) }
+    for (;;) {
+      this.observe(operation)
+      while (this.#sending.size > 0) await Promise.all(this.#sending)
+      const dueAt = Math.min(...this.#outbox.pending.flatMap((one) => (one.lastError ? one.dueAt : [])))
+      if (dueAt > deadline || signal.aborted) break
+      await clock.after(dueAt - clock.now(), signal)
+    }
     const stuck = this.#outbox.pending.flatMap(({ receiver, lastError }) =>
       lastError ? [[receiver, lastError] as const] : [],
     )
@@ -79,21 +104,28 @@ export class RunNotifier {
       proxyFor: environmentProxy,
       endpointOf: async () => (receiver as RunReceiver).endpoint,
     }
-    const send = { receiver, notification: this.#asOfRun(notification) }
     this.#attempts.set(receiver.name, { id })
-    const sending = sendNotification(deps, cluster, send, new AbortController().signal).then((result) => {
-      this.#sending.delete(sending)
-      this.#attempts.set(receiver.name, { id, result })
-      if (result.state === 'rejected') this.#failures.set(receiver.name, result.error)
-      if (this.#operation !== undefined) this.observe(this.#operation)
-    })
+    const sending = sendNotification(deps, cluster, { receiver, notification }, new AbortController().signal).then(
+      (result) => {
+        this.#sending.delete(sending)
+        this.#attempts.set(receiver.name, { id, result })
+        if (result.state === 'rejected') this.#failures.set(receiver.name, result.error)
+        if (this.#operation !== undefined) this.observe(this.#operation)
+      },
+    )
     this.#sending.add(sending)
   }
 
-  /** The operator's remedies name commands that need a Kobe server. */
+  /** The operator's remedies name commands that need a Kobe server, and the operation's end is not the run's. */
   #asOfRun({ operation, remedy, ...notification }: Notification): Notification {
-    const { type, unfreeze } = this.#options
-    const own = notification.event === 'Frozen' ? `run \`${unfreeze}\`` : this.#remedy
-    return omitUndefined({ ...notification, operation: operation && { ...operation, type }, remedy: remedy && own })
+    const { type, reason, unfreeze } = this.#options
+    const { event } = notification
+    const isLast = !['Started', 'Frozen', 'Resumed'].includes(event)
+    return omitUndefined<Notification>({
+      ...notification,
+      operation: operation && omitUndefined({ ...operation, type, reason }),
+      remedy: event === 'Frozen' ? remedy && `run \`${unfreeze}\`` : undefined,
+      ...(isLast && this.#last),
+    })
   }
 }

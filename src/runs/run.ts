@@ -30,10 +30,11 @@ import {
   refuseUnfinished,
 } from '../core/maintain/prepare.ts'
 import type { RunPart } from '../core/maintain/record.ts'
-import { roomOf } from '../core/maintain/record.ts'
+import { isFinished, roomOf } from '../core/maintain/record.ts'
 import { withChangedRetried } from '../core/maintain/repair.ts'
 import { RUN_RIGHTS } from '../core/maintain/rights.ts'
 import { untouchableNodes, valuesOf } from '../core/maintain/targets.ts'
+import type { LeftOutNode } from '../core/maintain/verdict.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import { isLoginError, LOG_IN } from '../kube/client/connection.ts'
 import { isKubeError } from '../kube/errors.ts'
@@ -45,7 +46,7 @@ import { type Choice, chooseNodes } from './choose-nodes.ts'
 import { endRun } from './end-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
-import { leftOutError, requireWorkersToSkip } from './left-out.ts'
+import { leftOutError, openNodes, requireWorkersToSkip, waitingNodes } from './left-out.ts'
 import { hasTraces, listNodes, reopenNodes } from './node-marks.ts'
 import { createNotifier, notifyOfEnd } from './notify.ts'
 import { OperationRunner } from './operation-runner.ts'
@@ -54,7 +55,7 @@ import { RunChecks } from './run-checks.ts'
 import { observePresence, RunLock } from './run-lock.ts'
 import type { FailedReceiver } from './run-notifier.ts'
 import { RunStore, readRun, type StoredRun } from './run-store.ts'
-import { refuseFrozen, refuseLiveRun, type Session, takeLock } from './session.ts'
+import { endOfWork, refuseFrozen, refuseLiveRun, type Session, takeLock } from './session.ts'
 
 /** What has become of a request. It has neither `abort` nor `ending` if no node was touched. */
 export interface Outcome {
@@ -73,16 +74,18 @@ export async function performRun(request: MaintainRequest, cluster: RunCluster, 
   // A cancellation closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   const closer = addAbortListener(caller.cancel, () => lock.wasAcquired || cluster.client.close())
   const session = { request, cluster, caller, lock, notifier: await createNotifier(request, cluster, caller) }
+  let left: LeftOutNode[] = []
   try {
     await requireRights(session, RUN_RIGHTS)
-    const until = caller.until()
+    const end = endOfWork(session)
     const [resolved, stored] = await findRun(session)
+    left = waitingNodes(stored?.record)
     if (request.mode === 'abort') return { abort: await abortRun(session, stored) }
-    return await planAndRun({ ...session, until, request: withChangedRetried(resolved, stored?.record) }, stored)
+    return await planAndRun({ ...session, ...end, request: withChangedRetried(resolved, stored?.record) }, stored)
   } catch (error) {
     if (!lock.wasAcquired) caller.cancel.throwIfAborted()
     const refused = refusalOf(cluster, error)
-    if (refused) await notifyOfEnd(session, undefined, refused)
+    if (refused) await notifyOfEnd(session, { error: refused, finished: [], left })
     if (error instanceof RunError) return { error }
     throw error
   } finally {
@@ -131,7 +134,7 @@ function circumstancesOf({ request, cluster, caller }: Session, nodes: readonly 
 }
 
 async function startRunner(
-  run: Omit<Run, 'runner' | 'skipped' | 'blocked'>,
+  run: Session & Pick<Run, 'store' | 'checks' | 'log'>,
   nodes: readonly Node[],
 ): Promise<OperationRunner> {
   const { request, cluster, caller, store, lock } = run
@@ -175,12 +178,24 @@ async function planAndRun(session: Session, stored: StoredRun | undefined): Prom
     await caller.showPlan({ plan: await planToShow(request, plan, checks), skipped }, store.record, runner.cluster)
     if (needsHealthyService(request, chosen)) await checks.requireHealthyService()
     if (request.isDryRun) return { refusesPlan: plan.refused !== undefined }
+    requireAccepted(plan)
+    if (hasNothingToStart(request, plan)) return await endWithoutOperation(session, plan, nodes)
     store.record = withPart(store.record, await newPart(session))
-    if (!(await claim({ ...session, store, checks }, plan, nodes))) return {}
-    const run = { ...session, runner, store, log, skipped, checks, blocked: blockedNodes(plan) }
+    await claim({ ...session, store, checks }, plan, nodes)
+    const finishedBefore = new Set(store.record.nodes?.filter((name) => isFinished(store.record.commands.get(name))))
+    const run = {
+      ...session,
+      runner,
+      store,
+      log,
+      skipped,
+      checks,
+      blocked: blockedNodes(plan),
+      finishedBefore,
+    }
     const ending = await endRun(run, await followRun(run, plan))
     caller.keepReport(ending)
-    return { ending, error: ending.error, undelivered: await notifyOfEnd(run, ending.operation, ending.error) }
+    return { ending, ...(await notifyOfEnd(run, ending)) }
   } finally {
     await runner.close()
     await checks.ended()
@@ -246,25 +261,27 @@ function requireAccepted({ refused }: RolloutPlan): void {
     throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
 }
 
-/** Asks the user for confirmation, takes the cluster's lock, and stores the run's record. Returns false if there is nothing to do. */
+/** A run that cannot empty its only node is stored all the same, so that it can be resumed with --assume-done. */
+const hasNothingToStart = ({ mode }: MaintainRequest, { totalNodes, leftOut }: RolloutPlan): boolean =>
+  mode === 'start' && totalNodes === 0 && !leftOut.some(({ reason }) => reason === NodeReason.NodeNotEmpty)
+
+function endWithoutOperation(session: Session, { leftOut }: RolloutPlan, nodes: readonly Node[]): Promise<Outcome> {
+  const left = openNodes(
+    session,
+    leftOut.map(({ node, ...why }) => ({ name: node, ...why })),
+    nodes,
+  )
+  return notifyOfEnd(session, { error: leftOutError(session, left), finished: [], left })
+}
+
+/** Asks the user for confirmation, takes the cluster's lock, and stores the run's record. */
 async function claim(
   session: Session & Pick<Run, 'store' | 'checks'>,
   plan: RolloutPlan,
   nodes: readonly Node[],
-): Promise<boolean> {
+): Promise<void> {
   const { caller, request, cluster, store, checks } = session
   const isNew = request.mode === 'start'
-  requireAccepted(plan)
-  // A run that cannot empty its only node is stored all the same, so that it can be resumed with --assume-done.
-  if (isNew && plan.totalNodes === 0 && !plan.leftOut.some(({ reason }) => reason === NodeReason.NodeNotEmpty)) {
-    const error = leftOutError(
-      session,
-      plan.leftOut.map(({ node, ...why }) => ({ name: node, ...why })),
-      nodes,
-    )
-    if (error) throw error
-    return false
-  }
   await caller.confirm({ plan })
   if (isNew) {
     // The per-node checks are tried on one Ready node, since a node that is down could not pass them. They may start a
@@ -285,5 +302,4 @@ async function claim(
   refuseFrozen(session.lock.requests)
   await store.save()
   await reopenNodes(cluster.client, [...request.retry, ...outdatedNodes(store.record)])
-  return true
 }

@@ -3,8 +3,10 @@
 import { remedyFor } from '../api/causes.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../base/some-of.ts'
-import { type MaintainRequest, RunError, refusal } from '../core/maintain/maintain-request.ts'
+import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { describeRequest, type RunRequests } from '../core/maintain/requests.ts'
+import { describeOpening, SEARCH_MS } from '../core/nodes/schedule/windows.ts'
+import { occurrences, union } from '../core/weekly/occurrences.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { Caller, RunCluster } from './caller.ts'
 import type { UnreleasedNode } from './node-marks.ts'
@@ -17,8 +19,30 @@ export interface Session {
   readonly caller: Caller
   readonly lock: RunLock
   readonly notifier: RunNotifier
-  /** The time of `--until`, in epoch milliseconds. It applies only to this process; a later resume does not inherit it. */
+  /** The time of `--until`, or the end of the window if that comes first. A later resume does not inherit it. */
   readonly until?: number | undefined
+  readonly endsWithWindow?: boolean
+}
+
+/**
+ * Returns the time after which no node begins. It does not count from the start of the process, which may be late.
+ * @throws RunError if no window is open, unless the request takes no node.
+ */
+export function endOfWork({ request, cluster, caller }: Session): Pick<Session, 'until' | 'endsWithWindow'> {
+  const { windows, isDryRun, mode } = request
+  const [until, now] = [caller.until(), cluster.clock.now()]
+  const [next] = union(windows.flatMap((window) => occurrences(window, { start: now, end: now + SEARCH_MS })))
+  if (windows.length === 0 || mode === 'abort') return { until }
+  if (next?.start === now)
+    return next.end <= (until ?? next.end) ? { until: next.end, endsWithWindow: true } : { until }
+  const why = next && `the next one opens at ${describeOpening({ windows }, next.start)}`
+  if (!isDryRun)
+    throw new RunError('Postponed', 'no window is open', {
+      why,
+      fix: 'start the run inside --window; nothing was changed',
+    })
+  caller.say('Warning', `warning: no window is open, so the run would exit with 5: ${why}`)
+  return { until }
 }
 
 export async function takeLock({ caller, lock }: Session): Promise<void> {
@@ -31,20 +55,20 @@ export async function takeLock({ caller, lock }: Session): Promise<void> {
 
 export function refuseLiveRun(holder: string | undefined): void {
   if (holder !== undefined)
-    throw refusal(
-      'another run is working on this cluster',
-      `${holder} holds the lock`,
-      'wait until it has ended; with --context, `kobe node status` shows it, and `kobe node cancel` stops it',
-    )
+    throw new RunError('Refused', 'another run is working on this cluster', {
+      why: `${holder} holds the lock`,
+      fix: 'wait until it has ended; with --context, `kobe node status` shows it, and `kobe node cancel` stops it',
+      isIntended: true,
+    })
 }
 
 export function refuseFrozen({ freezes }: RunRequests): void {
   if (freezes.length > 0)
-    throw refusal(
-      'runs are frozen in this cluster',
-      freezes.map((freeze) => `frozen ${describeRequest(freeze)}`).join('; '),
-      'ask whoever froze it to run `kobe node unfreeze` with --context; nothing was changed',
-    )
+    throw new RunError('Refused', 'runs are frozen in this cluster', {
+      why: freezes.map((freeze) => `frozen ${describeRequest(freeze)}`).join('; '),
+      fix: 'ask whoever froze it to run `kobe node unfreeze` with --context; nothing was changed',
+      isIntended: true,
+    })
 }
 
 const ATTEMPTS = 5

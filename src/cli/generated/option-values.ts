@@ -44,6 +44,7 @@ export interface OptionValues {
   readonly cloudstackSecret?: string
   readonly cloudstackSshSecret?: string
   readonly cloudstackUrl?: string
+  readonly clusterName?: string
   readonly commandTimeout?: string
   readonly containers?: boolean
   readonly context?: string
@@ -201,6 +202,7 @@ export interface OptionValues {
   readonly webhookCaFile?: string
   readonly webhookSecretFile?: string
   readonly webhookUrl?: string
+  readonly window?: readonly string[]
   readonly withoutChecks?: boolean
   readonly workloads?: boolean
   readonly yes?: boolean

@@ -167,7 +167,7 @@ function whySetAside(record: RunRecord, name: string): CommandFacts['leftOut'] {
 function whyLeftOut({ leftOut, until }: Circumstances, now: number): CommandFacts['leftOut'] {
   if (leftOut !== undefined) return { reason: NodeReason.NeededByRun, message: leftOut }
   const hasPassed = until !== undefined && now >= until
-  return hasPassed ? { reason: NodeReason.WindowClosed, message: 'the time of --until has passed' } : undefined
+  return hasPassed ? { reason: NodeReason.WindowClosed, message: 'the time of the run has ended' } : undefined
 }
 
 export function stageOf(record: RunRecord, node: Node, circumstances: Circumstances, now: number): Stage {

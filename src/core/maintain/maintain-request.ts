@@ -2,6 +2,7 @@
 
 import { parseDuration } from '../../api/duration.ts'
 import { ASK_TIMEOUT } from '../../api/run-defaults.ts'
+import type { WeeklyWindow } from '../../api/v1alpha1/weekly-window.ts'
 import type { RunCheck } from './checks.ts'
 import type { RunOptions, RunRecord } from './record.ts'
 import type { Resumption } from './resume.ts'
@@ -29,6 +30,10 @@ export interface MaintainRequest extends Resumption {
   /** The words with which the user has set a safeguard aside or has decided about a node. */
   readonly overrideWords: readonly string[]
   readonly checksHosts: boolean
+  /** No drain or command begins outside of these windows, if there are any. */
+  readonly windows: readonly WeeklyWindow[]
+  /** What the notifications call the cluster. */
+  readonly clusterName?: string | undefined
   readonly hasSelectors: boolean
   readonly selection: RunRecord['selection']
   readonly isDryRun: boolean
@@ -39,6 +44,10 @@ export const askTimeoutMs = ({ askTimeout = ASK_TIMEOUT }: RunOptions): number =
 
 interface Advice {
   readonly why?: string | undefined
+  /** Set if `why` has output of the user's commands, and so must not be sent anywhere. */
+  readonly quotesOutput?: true
+  /** Set if a freeze or a working run causes the refusal, so that nobody needs to be paged. */
+  readonly isIntended?: true
   /** What to do. It has no word of the user's commands, and so may be sent and written to a report. */
   readonly fix?: string | undefined
   /** Set if `fix` says how to continue, repeat or give up the run. */
@@ -64,5 +73,8 @@ export class RunError extends Error {
 
 export const refusal = (message: string, why: string | undefined, fix: string, skip?: Advice['skip']): RunError =>
   new RunError('Refused', message, { why, fix, skip })
+
+export const quotingRefusal = (message: string, why: string, fix: string, skip?: Advice['skip']): RunError =>
+  new RunError('Refused', message, { why, fix, skip, quotesOutput: true })
 
 export const invalid = (message: string, fix: string): RunError => new RunError('Invalid', message, { fix })

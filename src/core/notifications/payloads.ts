@@ -29,12 +29,13 @@ const INCLUDED_IN: EventMap = { Blocked: 'Alert', Unblocked: 'Recovered' }
 const ENDS: EventMap = { Recovered: 'Alert', Unblocked: 'Blocked' }
 const PAGERDUTY_SUMMARY_LENGTH = 1_024
 
-const VERBS: Readonly<Record<NotificationEvent, string>> = {
+const VERBS: Readonly<Record<Notification['event'], string>> = {
   Started: 'started',
   Frozen: 'was frozen',
   AutoFrozen: 'froze automatically',
   Resumed: 'resumed',
   Succeeded: 'succeeded',
+  Unfinished: 'is unfinished',
   Failed: 'failed',
   Refused: 'was refused',
   Cancelled: 'was cancelled',
@@ -43,6 +44,12 @@ const VERBS: Readonly<Record<NotificationEvent, string>> = {
   Recovered: 'has recovered',
   Blocked: 'has blocked work',
   Unblocked: 'is no longer blocked',
+}
+
+/** Returns the event that decides who gets the notification, and whether it opens or resolves an alert. */
+export function countsAs({ event, urgent }: Notification): NotificationEvent {
+  if (urgent) return 'Failed'
+  return event === 'Unfinished' ? 'Succeeded' : event
 }
 
 export function subscribes({ type, events = [...DEFAULT_EVENTS[type]] }: Receiver, event: NotificationEvent): boolean {
@@ -85,10 +92,13 @@ export function payloadsFor(receiver: Receiver, cluster: ClusterRef, notificatio
  */
 function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = Number.POSITIVE_INFINITY): string {
   const { event, operation, message, remedy } = notification
-  const subject = operation === undefined ? 'Cluster' : `${operation.type} ${operation.name} on cluster`
+  const subject =
+    operation === undefined
+      ? 'Cluster'
+      : `${operation.type} ${operation.name}${operation.reason ? ` (${operation.reason})` : ''} on cluster`
   const headline = `${subject} ${cluster.name} ${VERBS[event]}`
   if (event === 'Started') return headline
-  const next = remedy !== undefined && NEEDS_A_PERSON.includes(event) ? `. Next: ${remedy}` : ''
+  const next = remedy !== undefined && NEEDS_A_PERSON.includes(countsAs(notification)) ? `. Next: ${remedy}` : ''
   // The headline of a freeze already says `frozen`.
   return `${headline}: ${withoutCodes(message).replace(/^frozen: /, '')}`.slice(0, maxLength - next.length) + next
 }
@@ -109,7 +119,8 @@ const isInformational = (event: NotificationEvent): boolean =>
  * blocked work. Informational events use a fourth, because triggering an alert that is already open notifies nobody.
  */
 function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notification: Notification): object[] {
-  const { event, time, operation, reason, message, remedy } = notification
+  const { time, operation, reason, message, remedy } = notification
+  const event = countsAs(notification)
   const subject = ABOUT_DUE_WORK.includes(event) ? '/blocked' : '/state'
   const key = `kobe/${cluster.uid}${operation === undefined ? subject : ''}`
   if (RESOLVES.includes(event) || event in ENDS) {
@@ -127,7 +138,7 @@ function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notific
       severity: urgent ? 'error' : 'info',
       timestamp: time,
       class: reason,
-      custom_details: { event, operation, message, remedy },
+      custom_details: { event: notification.event, operation, message, remedy },
     },
   }
   return [trigger]

@@ -11,7 +11,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { note } from '../nodes/state/step.ts'
 import type { Note, Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
-import { resolvesTooEarly, subscribes } from './payloads.ts'
+import { countsAs, resolvesTooEarly, subscribes } from './payloads.ts'
 import {
   findBlockedChange,
   findStateChange,
@@ -58,6 +58,8 @@ export interface OutboxObserved {
   readonly receivers: readonly Receiver[]
   readonly operations: readonly NodeOperation[]
   readonly outbox: Outbox | undefined
+  /** Turns a new notification about an operation into that of its run. */
+  readonly amend?: (notification: Notification) => Notification
   /** The send attempts whose outcome is not yet stored in the outbox, keyed by receiver name. */
   readonly attempts: ReadonlyMap<string, Attempt>
 }
@@ -74,10 +76,10 @@ const HOUR_MS = 3_600_000
 
 export function planOutbox(observed: OutboxObserved, now: number): Plan<Send, Outbox> {
   const { seen, notifications: ofOperations } = findTransitions(observed.outbox?.seen, observed.operations, now)
-  const { cluster, outbox } = observed
+  const { cluster, outbox, amend = (notification) => notification } = observed
   const state = cluster && findStateChange(outbox?.state, cluster, now)
   const blocked = cluster && findBlockedChange(outbox?.blocked, cluster, now)
-  const notifications = [...ofOperations, ...(state?.notifications ?? []), ...(blocked?.notifications ?? [])]
+  const notifications = [...ofOperations.map(amend), ...(state?.notifications ?? []), ...(blocked?.notifications ?? [])]
   const queues = observed.receivers.map((receiver) => planQueue(observed, receiver, notifications, now))
   const pending = queues.flatMap(({ status }) => status)
   return omitUndefined({
@@ -103,7 +105,7 @@ function planQueue(
     settle(delivery, attempt?.id === delivery.notification.id ? attempt.result : undefined, now),
   )
   const added = notifications
-    .filter(({ event }) => subscribes(receiver, event))
+    .filter((one) => subscribes(receiver, countsAs(one)))
     .filter((one) => !resolvesTooEarly(receiver, one, cluster?.status?.failedNodes !== undefined))
     .map((notification) => ({ receiver: receiver.name, notification, failures: 0, queuedAt: now, dueAt: now }))
   const all: Delivery[] = [...settled.flatMap(({ kept }) => kept ?? []), ...added]

@@ -17,12 +17,17 @@ export interface OperationRef {
   readonly name: string
   readonly uid: string
   readonly type: string
+  /** Why the user has started a run. */
+  readonly reason?: string
 }
 
 export interface Notification {
   /** The notification's ID, which stays the same across retries. */
   readonly id: string
-  readonly event: NotificationEvent
+  /** Only a run of the command line sends `Unfinished`. */
+  readonly event: NotificationEvent | 'Unfinished'
+  /** Set if a run needs a person as it does after `Failed`, although its event is another. */
+  readonly urgent?: true
   readonly time: string
   /** The operation that the event is about. It is absent for events about the cluster itself. */
   readonly operation?: OperationRef

@@ -145,6 +145,22 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     await expectEnd(alice(`${MAINTAIN} --notify slack=https://hooks.example/x ${PATCH}`), 2, 'slack=env:SLACK_URL')
   })
 
+  test('a run begins nothing outside of its window, and calls its heartbeat even if no node is due', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const { world, received, alice } = await startTeam(cleanup)
+    const inHours = (hours: number): string => new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16)
+    const options =
+      '--yes --settle-time 0s --scheduled --node worker-1 --older-than 1h --cluster-name shop --notify heartbeat=env:HOOK'
+    const night = (from: number) =>
+      alice(`maintain ${options} --window '${inHours(from)}-${inHours(from + 2)} UTC' ${PATCH}`)
+    await expectEnd(night(1), 5, 'no window is open', 'the next one opens at')
+    expect([world.ran(), received]).toEqual([[], []])
+    await expectEnd(night(-1), 0)
+    await expectEnd(night(-1), 0)
+    const beat = { event: 'Succeeded', cluster: { name: 'shop' } }
+    expect([world.ran(), received]).toMatchObject([['worker-1'], [beat, { ...beat, message: 'no node is due' }]])
+  })
+
   test('cancel --wait outlasts a link that stalls for 25 seconds while a command runs', async () => {
     await using cleanup = new AsyncDisposableStack()
     const team = await startTeam(cleanup)

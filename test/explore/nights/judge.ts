@@ -26,10 +26,12 @@ const isBeforeFaults = ({ faults }: Month, index: number): boolean => faults.eve
 
 const truth: Rule = (night, index, nights) => {
   const patched = patchedIn(night)
-  // N55 speaks of the chosen nodes. One that becomes due during an unfinished run may wait for the next run.
+  // N55 speaks of the chosen nodes. One that becomes due or is rebuilt during an unfinished run may wait for the next run.
   const first = nights.slice(0, index).findLastIndex((one) => one.exit === 'Ok' && !hasSent(one, 'Unfinished')) + 1
   const left = night.due.filter(
-    (node) => !patched.includes(node) && nights.slice(first, index).every(({ due }) => due.includes(node)),
+    (node) =>
+      !patched.includes(node) &&
+      nights.slice(first, index).every((one) => one.due.includes(node) && !patchedIn(one).includes(node)),
   )
   const hasFailure = night.commands.some(({ hasSucceeded }) => !hasSucceeded)
   const isSound = (node: string): boolean => !night.commands.some((one) => one.node === node && one.isBad)

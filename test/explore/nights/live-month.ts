@@ -19,7 +19,7 @@ export const WINDOW_MS = 120_000
 export const COMMAND_MS = 40_000
 const LATE_MS = 30 * 60_000
 const SETTLING_MS = 70_000
-const CHANNELS = { webhook: 'webhook', slack: 'slack', pagerduty: 'pagerDuty' } as const
+const CHANNELS = { webhook: 'webhook', heartbeat: 'webhook', slack: 'slack', pagerduty: 'pagerDuty' } as const
 
 export interface Night {
   readonly opens: number
@@ -98,8 +98,8 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
     script: hasBegun('edited') ? 'edited' : 'patch',
     // Nobody is there to say what has become of a command.
     assumeDone: [],
-    until: startedAt + WINDOW_MS,
-    receivers: Object.entries(CHANNELS).map(([name, type]) => ({ name, type })),
+    windows: [{ start: '03:00', end: '03:02' }],
+    receivers: Object.entries(CHANNELS).map(([name, type]) => ({ name, type, isHeartbeat: name === 'heartbeat' })),
     post(channel, body) {
       // A receiver that fails asks for each message to be sent again.
       const key = channel + JSON.stringify(body)

@@ -42,8 +42,8 @@ export interface VirtualRun {
   /** Returns the exit code of `--only-if` for a node. */
   readonly onlyIf?: (node: string) => number
   readonly selector?: NodeSelector | undefined
-  readonly until?: number
-  readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type'>[]
+  readonly windows?: MaintainRequest['windows']
+  readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type' | 'isHeartbeat'>[]
   /** Gets each request to a receiver, and returns its HTTP status. */
   readonly post?: (receiver: string, body: Stored) => number
   /** The run is cancelled as soon as this returns true. */
@@ -78,6 +78,7 @@ async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<MaintainRe
     program: 'sh',
     onlyIf: run.onlyIf && ONLY_IF,
     checks: run.checks ?? [],
+    windows: run.windows ?? [],
     hasSelectors: selector !== undefined,
     selection: { groups: ['workers'], restart: { when: 'Always' }, ...(selector && { selector }) },
     options: { settleTime: '0s', ...options },
@@ -138,7 +139,7 @@ async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRu
       },
     })),
     ...{ cancel: cancel.signal, kill: new AbortController().signal },
-    ...{ until: () => run.until, say: () => undefined, showCheck: () => undefined, keepReport: () => undefined },
+    ...{ until: () => undefined, say: () => undefined, showCheck: () => undefined, keepReport: () => undefined },
     surroundings: async () => ({ own: [], ownBootId: undefined, server: { host: 'virtual', addresses: [] } }),
     confirm: async () => undefined,
     causeOf: ({ message }) => message,

@@ -1,8 +1,10 @@
 /** Evaluates maintenance windows. Windows that touch or overlap are merged. */
+
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
+import type { WeeklyWindow } from '../../../api/v1alpha1/weekly-window.ts'
 import { DAY_MS } from '../../../base/day.ts'
 import { occurrences, union } from '../../weekly/occurrences.ts'
 import { type Interval, isTimeZone, localTime } from '../../weekly/time-zone.ts'
@@ -20,7 +22,7 @@ export interface Hold extends Problem {
  * How far ahead to search for a window. Windows repeat weekly, and the extra weeks allow for one that has already begun
  * and one that daylight saving time shortens.
  */
-const SEARCH_MS = 22 * DAY_MS
+export const SEARCH_MS = 22 * DAY_MS
 
 /**
  * Returns why the maintenance windows allow no batch to start now, or undefined if they do. A batch may take
@@ -44,7 +46,7 @@ export function windowHold(cluster: ManagedCluster, now: number): Hold | undefin
 }
 
 /** Formats the time at which a window opens, in UTC and in that window's own time zone. */
-export function describeOpening({ windows = [] }: RotationPolicy, opening: number): string {
+export function describeOpening({ windows = [] }: { windows?: readonly WeeklyWindow[] }, opening: number): string {
   const instant = { start: opening, end: opening + 1 }
   const timeZone = windows.find((window) => union(occurrences(window, instant)).length > 0)?.timeZone
   const local = timeZone === undefined || timeZone === 'UTC' ? '' : ` (${localTime(timeZone, opening)})`

@@ -78,9 +78,10 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     },
     '--reason <text>': { both: 'why you start the run, such as a ticket; shown in the status, Events and report' },
     '--notify <receiver>': {
-      both: 'send notifications to webhook=SOURCE, slack=SOURCE or pagerduty=SOURCE, where env:NAME or file:PATH has the address or key; may be repeated',
+      both: 'send notifications to webhook=SOURCE, slack=SOURCE, pagerduty=SOURCE or heartbeat=SOURCE, where env:NAME or file:PATH has the address or key; may be repeated',
       repeatable: true,
     },
+    '--cluster-name <name>': { both: 'what notifications call the cluster (default: its context)' },
     '--scheduled': {
       maintain:
         'for a schedule: continue the unfinished run that this option began, or else start one; the node that Kobe runs on may be left out',
@@ -137,6 +138,10 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     },
     '--until <time>': {
       both: 'start no command after this time or duration, such as 05:30 or 2h; --resume does the rest',
+    },
+    '--window <times>': {
+      both: "begin no drain or command outside of these times, such as 'Mon-Fri 03:00-06:00 Europe/Berlin'; may be repeated",
+      repeatable: true,
     },
     '--command-timeout <duration>': {
       both: `end the command after this long (default: ${RUN_DEFAULTS.commandTimeout})`,

@@ -9,9 +9,14 @@ import { looksLikeSecret, NOT_SHOWN } from '../../../../net/shown-path.ts'
 import type { RunReceiver } from '../../../../runs/run-notifier.ts'
 import { usageError } from '../../../user-error.ts'
 
-const TYPES: Readonly<Record<string, Receiver['type']>> = { webhook: 'webhook', slack: 'slack', pagerduty: 'pagerDuty' }
+const TYPES: Readonly<Record<string, Receiver['type']>> = {
+  webhook: 'webhook',
+  heartbeat: 'webhook',
+  slack: 'slack',
+  pagerduty: 'pagerDuty',
+}
 
-const SYNTAX = /^(webhook|slack|pagerduty)=((?:env|file):[^,]+)(?:,signing=((?:env|file):[^,]+))?$/
+const SYNTAX = /^(webhook|heartbeat|slack|pagerduty)=((?:env|file):[^,]+)(?:,signing=((?:env|file):[^,]+))?$/
 
 /** Reads a value from `env:NAME` or `file:PATH`. No error quotes it, because it is a credential. */
 function readSecret<T>(source: string, cwd: string, expected: string, parse: (text: string) => T | undefined): T {
@@ -36,7 +41,7 @@ function readReceiver(option: string, name: string, cwd: string): RunReceiver {
   if (type === undefined || (signing !== undefined && type !== 'webhook'))
     throw usageError(
       '--notify takes the type of a receiver, and the variable or file that has its address or key',
-      'write it like slack=env:SLACK_URL, pagerduty=file:key.txt or webhook=env:URL,signing=env:SECRET',
+      'write it like slack=env:SLACK_URL, heartbeat=env:PING_URL, pagerduty=file:key.txt or webhook=env:URL,signing=env:SECRET',
     )
   const isPagerDuty = type === 'pagerDuty'
   const endpoint = {
@@ -48,7 +53,7 @@ function readReceiver(option: string, name: string, cwd: string): RunReceiver {
       signing === undefined ? undefined : readSecret(signing, cwd, WEBHOOK_SECRET_FORMAT, parseWebhookSecret),
     ca: undefined,
   }
-  return { name, type, endpoint }
+  return { name, type, endpoint, isHeartbeat: kind === 'heartbeat' }
 }
 
 /** A receiver is named by its type, and by its position too if there are several. */

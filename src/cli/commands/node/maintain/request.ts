@@ -26,6 +26,7 @@ import { usageError } from '../../../user-error.ts'
 import { clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
 import { REFUSED_OPTIONS } from './maintain-options.ts'
 import { parseUntil } from './until-option.ts'
+import { parseWindow } from './window-option.ts'
 
 export interface TypedRequest extends MaintainRequest {
   /** The options as the user gave them, from which an error builds the command line to try next. */
@@ -225,6 +226,8 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     onlyIf: onlyIfOf(input),
     checks: checksOf(input),
     dropsChecks: flag('withoutChecks') === true,
+    windows: listOption(input, 'window').map(parseWindow),
+    clusterName: stringOption(input, 'clusterName'),
     checksHosts: !flag('skipHostCheck'),
     givenAt: Date.now(),
     hasSelectors: firstGiven(input, SELECTORS) !== undefined,
