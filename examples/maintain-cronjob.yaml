@@ -1,6 +1,9 @@
-# Patches the workers every night, from inside the cluster. Apply deploy/rbac/maintain.yaml first, and create the Secret:
+# Patches the workers every night, from inside the cluster. Apply deploy/rbac/maintain.yaml first, and create the Secrets:
 #
 #   kubectl -n kobe-maintain create secret generic ssh --from-file=key=id_ed25519 --from-file=known_hosts
+#   kubectl -n kobe-maintain create secret generic notify --from-file=SLACK_URL --from-file=PING_URL
+#
+# SLACK_URL is an incoming webhook. PING_URL belongs to a service that alerts you when it has not been called for a night.
 #
 # Kobe's image has no ssh. Build one that has, with a Dockerfile such as this:
 #
@@ -20,16 +23,23 @@ apiVersion: batch/v1
 kind: CronJob
 metadata: { name: patch-nodes, namespace: kobe-maintain }
 spec:
-  schedule: "0 2 * * *"
+  # Avoid 02:00, which daylight saving time skips on one night and repeats on another.
+  schedule: "0 3 * * *"
   timeZone: Europe/Berlin
-  # A night that has been missed must not be made up for during the day.
   startingDeadlineSeconds: 1800
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      # The next night continues the run. A retry would get three more hours from --until.
+      # The next night continues the run.
       backoffLimit: 0
+      # A pod that cannot start must not keep the later nights from beginning. This leaves the last command time to finish.
+      activeDeadlineSeconds: 21600
       template:
+        metadata:
+          # An eviction during a command would leave its outcome unknown, and every later night would be refused.
+          annotations:
+            cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+            karpenter.sh/do-not-disrupt: "true"
         spec:
           serviceAccountName: kobe-maintain
           restartPolicy: Never
@@ -45,12 +55,16 @@ spec:
                 - --reboots
                 - --older-than=30d
                 - --max-failed=2
-                - --until=3h
+                - --window=03:00-06:00 Europe/Berlin
+                - --cluster-name=prod
+                - --notify=slack=env:SLACK_URL
+                - --notify=heartbeat=env:PING_URL
                 - --reason=nightly patching
                 - --
                 - sh
                 - /patch/patch.sh
                 - "{node}"
+              envFrom: [{ secretRef: { name: notify } }]
               env:
                 # Kobe leaves out the node that it runs on. A night on which the pod lands elsewhere patches that node.
                 - { name: KOBE_NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }

@@ -1,4 +1,4 @@
-/** The example CronJob with the shipped account, on real kubelets that serve requests. Only its image and its script are replaced. */
+/** The example CronJob with the shipped account, on real kubelets that serve requests. Only its image, its script and its window are replaced. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -21,12 +21,13 @@ import { needs } from '../../support/needs.ts'
 import { ok, ROOT, until } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
-/** Stands in for ssh: `POST /NODE` restarts that test node through the harness. Returns the server's URL. */
-async function serveRestarts(cleanup: AsyncDisposableStack, bare: BareNodes): Promise<string> {
+/** Stands in for ssh: `POST /NODE` restarts that test node through the harness. Other paths are noted in `calls`. Returns the server's URL. */
+async function serveRestarts(cleanup: AsyncDisposableStack, bare: BareNodes, calls: string[]): Promise<string> {
   const server = createServer(async (request, response) => {
     const node = FIRST_WORKERS.find((name) => request.url === `/${name}`)
     for (const verb of node ? ['stop', 'start'] : []) await ok(DRIVER, [verb, node ?? ''], { env: driverEnv(bare) })
-    response.writeHead(node ? 204 : 404).end()
+    if (node === undefined) calls.push(request.url ?? '')
+    response.writeHead(204).end()
   })
   cleanup.defer(() => server.close().closeAllConnections())
   const host = await machineAddress(bare.cluster)
@@ -35,7 +36,7 @@ async function serveRestarts(cleanup: AsyncDisposableStack, bare: BareNodes): Pr
 }
 
 test.runIf(needs('kubectl', 'cluster'))(
-  'a night of the CronJob patches every worker but its own, and no request fails',
+  'a night of the CronJob patches every worker but its own, no request fails, and a late pod starts nothing',
   { timeout: 2 * PATIENCE_MS },
   async () => {
     await using cleanup = new AsyncDisposableStack()
@@ -47,24 +48,42 @@ test.runIf(needs('kubectl', 'cluster'))(
       bare.cluster.kubectl(['-n', 'kobe-maintain', ...line.split(' ')], input === undefined ? {} : { input })
     const example = parseAllDocuments(readFileSync(join(ROOT, 'examples/maintain-cronjob.yaml'), 'utf8'))
     const [script, cronJob] = example.map((document) => document.toJS())
-    const url = `${await serveRestarts(cleanup, bare)}/$KOBE_NODE`
+    const calls: string[] = []
+    const origin = await serveRestarts(cleanup, bare, calls)
+    const url = `${origin}/$KOBE_NODE`
     script.data['patch.sh'] =
       `exec node -e "fetch('${url}', {method: 'POST'}).then(({ok}) => process.exit(ok ? 0 : 1))"`
-    cronJob.spec.jobTemplate.spec.template.spec.containers[0].image = KOBE_IMAGE
+    const [container] = cronJob.spec.jobTemplate.spec.template.spec.containers
+    container.image = KOBE_IMAGE
     await bare.cluster.kubectl(['apply', '-f', join(ROOT, 'deploy/rbac/maintain.yaml')])
     await kubectl(`annotate node ${CLIENT_NODE} kobe.kunobi.ninja/do-not-disrupt=true`)
     await kubectl('create secret generic ssh --from-literal=key=unused')
-    await kubectl('apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [script, cronJob] }))
+    await kubectl(
+      `create secret generic notify --from-literal=SLACK_URL=${origin}/slack --from-literal=PING_URL=${origin}/ping`,
+    )
 
     const pod = (field: string) => kubectl(`get pods -o jsonpath={.items[*].${field}}`)
-    const seen = await services.measure(async () => {
+    const inHours = (hours: number): string => new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16)
+    async function night(opensInHours: number, phase: string): Promise<string> {
+      const window = `--window=${inHours(opensInHours)}-${inHours(opensInHours + 3)} UTC`
+      container.args = container.args.map((word: string) => (word.startsWith('--window=') ? window : word))
+      await kubectl('apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [script, cronJob] }))
       await kubectl('create job tonight --from=cronjob/patch-nodes')
       await until('the Job has ended', async () => /Succeeded|Failed/.test(await pod('status.phase')), PATIENCE_MS)
       const output = await kubectl('logs job/tonight')
       say(output)
-      expect(await pod('status.phase'), output).toBe('Succeeded')
+      expect(await pod('status.phase'), output).toBe(phase)
+      return output
+    }
+
+    expect(await night(-4, 'Failed')).toContain('no window is open')
+    expect([calls, bare.names.filter((name) => bare.machines.boots(name).length > 1)]).toEqual([[], []])
+    await kubectl('delete job tonight --cascade=foreground')
+    const seen = await services.measure(async () => {
+      await night(-1, 'Succeeded')
     })
 
+    expect(calls.toSorted()).toEqual(['/ping', '/slack', '/slack'])
     const own = await pod('spec.nodeName')
     const patched = FIRST_WORKERS.filter((name) => name !== own)
     const reasonOf = (name: string) => lastTurnOf(bare.nodes.get(undefined, name)!)?.reason
