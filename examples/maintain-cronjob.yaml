@@ -50,6 +50,7 @@ spec:
               args:
                 - node
                 - maintain
+                - --change=os-updates
                 - --scheduled
                 - --yes
                 - --reboots

@@ -45,7 +45,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   10: "the node operation was cancelled or superseded, or a pool's upgrade was undone or superseded",
   11: 'rejected with no changes: another operation holds the cluster, its state does not allow this, the settings are invalid, or a pool has no such revision to return to',
   12: 'the cluster is not proven to be gone',
-  13: '`kobe doctor` found an error, or `kobe node check` a blocked node',
+  13: '`kobe doctor` found an error, `kobe node check` a blocked node, or `kobe node status --fail-on-overdue` an overdue one',
   14: '`kobe doctor` or `kobe node check` has warnings, or could not make a check; `kobe node drill` is inconclusive',
   125: '`kobe with-lease` got no cluster, lost it, or failed otherwise, or a server of `kobe envtest` refused a flag; other codes come from their command (126: not executable, 127: not found, 128 + n: killed by signal n)',
   129: 'ended by a hangup (SIGHUP)',

@@ -5,9 +5,9 @@ import { hasReadyCondition } from '../api/node-facts.ts'
 import { idleFacts } from '../controllers/cluster/members.ts'
 import { nodeSaysDoNotDisrupt } from '../core/drain/do-not-disrupt.ts'
 import { failuresOf, withFailures } from '../core/maintain/failures.ts'
-import { isRecent } from '../core/maintain/last-turn.ts'
 import { plannedNodes, retakenNodes, startedAnew, stuckNodes } from '../core/maintain/next-night.ts'
 import { isSuspectOfRun, nodesByName } from '../core/maintain/node-changes.ts'
+import { hasHadChange } from '../core/maintain/receipts.ts'
 import { type Failure, isFinished, isSkipped, type RunRecord, unprovenNodes } from '../core/maintain/record.ts'
 import { interruptedTest } from '../core/maintain/resume.ts'
 import { hasOpenFailures, isClosedByRun } from '../core/maintain/unsettled-change.ts'
@@ -94,7 +94,7 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
   if (plan.refused !== undefined) return { plan, skipped: [] }
   const byName = nodesByName(nodes)
   const now = runner.clock.now()
-  const recent = new Set(nodes.filter((node) => isRecent(record, node, now)).map(({ metadata }) => metadata.name))
+  const recent = new Set(nodes.filter((node) => hasHadChange(record, node, now)).map(({ metadata }) => metadata.name))
   const selected = [...new Set([...nodesOfPlan(plan).filter((name) => !recent.has(name)), ...record.commands.keys()])]
   const isExcluded = ({ metadata: { name, annotations } }: Node): boolean =>
     record.commands.has(name) ||

@@ -20,6 +20,7 @@ import {
 } from '../core/maintain/node-changes.ts'
 import { withLastPart } from '../core/maintain/parts.ts'
 import { staysCordoned } from '../core/maintain/plan-run-end.ts'
+import { isRepeatable } from '../core/maintain/prepare.ts'
 import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from '../core/maintain/record.ts'
 import { type Repair, repairOfNodes } from '../core/maintain/repair.ts'
 import { describeRequest } from '../core/maintain/requests.ts'
@@ -47,7 +48,7 @@ function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, 
       ? `that waits for ${name} again, unless you add ${flags}`
       : `that runs it again for ${name}, unless you add --assume-done ${name}`
   })
-  const repeat = `repeat your command line${request.isScheduled && choices.length === 0 ? '' : ' with --resume'}`
+  const repeat = `repeat your command line${isRepeatable(request) && choices.length === 0 ? '' : ' with --resume'}`
   return [repeat, ...choices, 'or give up with --abort'].join('; ')
 }
 

@@ -44,6 +44,7 @@ export async function createNotifier(
     receivers,
     cluster: { namespace: RUN_OBJECT.namespace, name: request.clusterName ?? nameOf(cluster, uid), uid },
     reason: request.options.reason,
+    change: request.options.change,
     type: request.verb === 'retire' ? 'Retirement' : 'Maintenance',
     unfreeze: `kobe node unfreeze --context ${request.clusterOptions.includes('--context') ? asTyped(cluster.context) : 'CONTEXT'}`,
     clock: cluster.clock,

@@ -31,6 +31,7 @@ interface NotifierOptions extends Pick<SendDeps, 'clock' | 'request'> {
   readonly type: string
   /** Why the user has started the run. */
   readonly reason: string | undefined
+  readonly change: string | undefined
   /** The command line that lifts a freeze of the run. */
   readonly unfreeze: string
 }
@@ -118,12 +119,12 @@ export class RunNotifier {
 
   /** The operator's remedies name commands that need a Kobe server, and the operation's end is not the run's. */
   #asOfRun({ operation, remedy, ...notification }: Notification): Notification {
-    const { type, reason, unfreeze } = this.#options
+    const { type, reason, change, unfreeze } = this.#options
     const { event } = notification
     const isLast = !['Started', 'Frozen', 'Resumed'].includes(event)
     return omitUndefined<Notification>({
       ...notification,
-      operation: operation && omitUndefined({ ...operation, type, reason }),
+      operation: operation && omitUndefined({ ...operation, type, reason, change }),
       remedy: event === 'Frozen' ? remedy && `run \`${unfreeze}\`` : undefined,
       ...(isLast && this.#last),
     })

@@ -22,10 +22,12 @@ import { withPart } from '../core/maintain/parts.ts'
 import type { Circumstances } from '../core/maintain/prepare.ts'
 import {
   asScheduledResume,
+  isRepeatable,
   newIdentity,
   newRecord,
   otherProgramWarning,
   recordToResume,
+  refuseOtherChange,
   refuseOtherCommand,
   refuseUnfinished,
 } from '../core/maintain/prepare.ts'
@@ -114,10 +116,11 @@ async function requireFreeCluster(session: Session, changesRun: boolean): Promis
 /** Reads the unfinished run, under the lock if the request may change it, and decides whether `--scheduled` continues it. */
 async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | undefined]> {
   const { request, cluster, caller } = session
-  const mayResume = request.mode === 'start' && request.isScheduled && (await readRun(cluster.client)) !== undefined
+  const mayResume = request.mode === 'start' && isRepeatable(request) && (await readRun(cluster.client)) !== undefined
   await requireFreeCluster(session, (request.mode !== 'start' || mayResume) && !request.isDryRun)
   const stored = await readRun(cluster.client)
   refuseOtherCommand(request, stored)
+  if (stored && request.mode === 'resume' && request.options.change) refuseOtherChange(request, stored)
   if (!mayResume || stored === undefined) return [request, stored]
   const resumed = asScheduledResume(request, stored)
   caller.say('Info', `Continuing the run that began at ${stored.record?.startedAt}.`)

@@ -8,6 +8,7 @@ import type { ClusterSession } from '../controllers/cluster/sessions.ts'
 import { isRefusal } from '../controllers/cluster/write-node.ts'
 import { recordAtNode } from '../controllers/node-operation/node-events.ts'
 import { type LastTurn, planLastTurns } from '../core/maintain/last-turn.ts'
+import { receiptsAfter } from '../core/maintain/receipts.ts'
 import type { CommandRecord, RunRecord } from '../core/maintain/record.ts'
 import { momentOf } from '../core/nodes/state/run-facts.ts'
 import { note } from '../core/nodes/state/step.ts'
@@ -47,7 +48,8 @@ export class TurnWriter {
     const turns = { starts: this.#starts, written: this.#written, isOver, now: this.#clock.now() }
     for (const [node, turn] of planLastTurns(this.#store.record, session.nodes.list(), turns)) {
       const { name } = node.metadata
-      if ((await annotate(session, node, turn)) && turn.command) this.#store.remembered.set(name, turn.command)
+      if ((await annotate(session, node, turn, this.#store.record)) && turn.command)
+        this.#store.remembered.set(name, turn.command)
       else this.#store.remembered.delete(name)
       this.#written.set(name, turn)
       if (turn.outcome !== 'Suspect') continue
@@ -61,12 +63,13 @@ export class TurnWriter {
  * Returns false if the node is gone or the cluster refuses the annotation, in which case the run's record keeps the
  * entry. Only the UID is a precondition, because nothing else about the node has decided this write.
  */
-async function annotate(
-  { client }: ClusterSession,
-  { metadata: { name, uid } }: Node,
-  turn: LastTurn,
-): Promise<boolean> {
-  const body = { metadata: { uid, annotations: { [Annotation.lastMaintenance]: JSON.stringify(turn) } } }
+async function annotate({ client }: ClusterSession, node: Node, turn: LastTurn, record: RunRecord): Promise<boolean> {
+  const { name, uid } = node.metadata
+  const annotations = {
+    [Annotation.lastMaintenance]: JSON.stringify(turn),
+    [Annotation.receipts]: JSON.stringify(receiptsAfter(node, turn, record)),
+  }
+  const body = { metadata: { uid, annotations } }
   try {
     await client.patch(NODES, { name }, { type: 'merge', body })
     return true

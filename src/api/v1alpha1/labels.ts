@@ -122,6 +122,8 @@ export const Annotation = {
   runRequests: `${GROUP}/run-requests`,
   /** A JSON value that a Node keeps from its last turn in `kobe node maintain`: when, for how long, by whom, why, and how it ended. */
   lastMaintenance: `${GROUP}/last-maintenance`,
+  /** A JSON list on a Node, with the last turn and the last success of each change of `kobe node maintain`. */
+  receipts: `${GROUP}/change-receipts`,
   /**
    * Marks a Node that `kobe node retire` has finished with. The value is a comma-separated list: `cordon` if the run
    * cordoned the node, `load-balancers` if it took the node out of the load balancers, and `command` if a command ran.

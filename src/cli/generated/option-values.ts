@@ -36,6 +36,7 @@ export interface OptionValues {
   readonly capiCluster?: string
   readonly capiGroup?: readonly string[]
   readonly careful?: boolean
+  readonly change?: string
   readonly clear?: boolean
   readonly clientNamespaces?: string
   readonly cloudstackCluster?: string
@@ -67,6 +68,7 @@ export interface OptionValues {
   readonly exitOnFreeze?: boolean
   readonly failOnLeftOut?: boolean
   readonly failOnNoEffect?: boolean
+  readonly failOnOverdue?: boolean
   readonly failOnReferences?: boolean
   readonly file?: readonly string[] | string
   readonly fleet?: string

@@ -137,6 +137,13 @@ function downAgain({ record, nodes }: Planned): RolloutPlan['notes'] {
   return down.length === 0 ? [] : [note(NodeReason.NodeUnreachable, describeDownAgain(down), 'Warning')]
 }
 
+function recurrence({ options: { change, isAppliedOnce } }: RunRecord): RolloutPlan['notes'] {
+  const how = isAppliedOnce
+    ? 'is applied once, so the nodes that have it are left out'
+    : 'recurs, so a node that has had it can get it again'
+  return change === undefined ? [] : [note(NodeReason.Entered, `the change ${change} ${how}`)]
+}
+
 export function completePlan(planned: Planned): RolloutPlan {
   const { plan } = planned
   const [refused] = REFUSALS.flatMap((check) => check(planned) ?? [])
@@ -146,7 +153,14 @@ export function completePlan(planned: Planned): RolloutPlan {
   )
   const notes = planned.record.options.retirement
     ? plan.notes
-    : [...plan.notes, locks, ...downAgain(planned), ...secondTurns(planned.record), ...formerCommands(planned.record)]
+    : [
+        ...plan.notes,
+        locks,
+        ...recurrence(planned.record),
+        ...downAgain(planned),
+        ...secondTurns(planned.record),
+        ...formerCommands(planned.record),
+      ]
   return omitUndefined({ ...withEstimate(planned), refused, notes })
 }
 

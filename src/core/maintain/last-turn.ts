@@ -1,7 +1,6 @@
 /** Reads and plans the annotation in which a node remembers its last turn in `kobe node maintain`. */
 
 import type { Node } from '../../api/builtin/node.ts'
-import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
@@ -13,7 +12,7 @@ import { sameStatus } from '../status-equality.ts'
 import { describeOutcome } from './command-stage.ts'
 import { failedTurns, failuresOf } from './failures.ts'
 import { isNamesake, isSuspectOfRun } from './node-changes.ts'
-import { type CommandRecord, isFinished, type RunRecord, wayOfRun } from './record.ts'
+import { type CommandRecord, changeOf, isFinished, type RunRecord, wayOfRun } from './record.ts'
 import { isAhead } from './stored-times.ts'
 
 const OUTCOMES = ['Succeeded', 'Failed', 'Suspect'] as const
@@ -24,6 +23,8 @@ export interface LastTurn {
   /** How long the turn took, from the cordon on. */
   readonly seconds: number
   readonly run: string
+  /** It is absent if a release without changes has written the annotation. */
+  readonly change?: string
   readonly user: string
   readonly reason?: string
   readonly outcome: (typeof OUTCOMES)[number]
@@ -36,7 +37,16 @@ export interface LastTurn {
 }
 
 /** A kubelet may write the annotations of its own Node, so nothing about their shape is taken for granted. */
-function isTurn({ time, seconds, run, user, reason = '', cause = '', succeededAt = '', outcome }: LastTurn): boolean {
+export function isTurn({
+  time,
+  seconds,
+  run,
+  user,
+  reason = '',
+  cause = '',
+  succeededAt = '',
+  outcome,
+}: LastTurn): boolean {
   const texts = [time, run, user, reason, cause, succeededAt]
   return texts.every((one) => typeof one === 'string') && Number.isFinite(seconds) && OUTCOMES.includes(outcome)
 }
@@ -52,10 +62,11 @@ export const lastTurnOf = (node: Node): LastTurn | undefined => parsed(node).tur
 export const lastSuccessOf = (turn: LastTurn | undefined, now: number): string | undefined =>
   isAhead(turn?.succeededAt, now) ? undefined : turn?.succeededAt
 
-/** Returns true if `--older-than` leaves the node out, because a turn of it has succeeded since then. */
-export function isRecent({ options: { olderThan }, startedAt }: RunRecord, node: Node, now: number): boolean {
-  const since = momentOf(startedAt, 0) - (parseDuration(olderThan ?? '') ?? 0)
-  return olderThan !== undefined && momentOf(lastSuccessOf(lastTurnOf(node), now), 0) > since
+/** Returns the last success once `turn` has followed `before`. A failure erases it only if it is that of the same run. */
+export function successAfter(before: LastTurn | undefined, { outcome, time, run }: LastTurn): string | undefined {
+  const isWithdrawn = before?.run === run && before.outcome === 'Succeeded'
+  const earlier = isWithdrawn ? undefined : lastSuccessOf(before, momentOf(time, 0))
+  return { Succeeded: time, Failed: earlier, Suspect: undefined }[outcome]
 }
 
 /** Returns the median time of a node in the latest run that has finished any, which a few pauses do not change. */
@@ -108,17 +119,16 @@ function nextTurn(
 ): LastTurn {
   const time = formatTimestamp(span.to)
   const part = record.parts?.findLast(({ startedAt }) => momentOf(startedAt, 0) <= span.to)
-  const isWithdrawn = before?.run === record.id && before.outcome === 'Succeeded'
-  const earlierSuccess = isWithdrawn ? undefined : lastSuccessOf(before, span.to)
-  return omitUndefined<LastTurn>({
+  const turn = omitUndefined<LastTurn>({
     time,
     seconds: Math.max(0, Math.round((span.to - span.from) / 1000)),
     run: record.id,
+    change: changeOf(record.options),
     user: part?.user ?? 'an unknown user',
     reason: record.options.reason,
-    succeededAt: { Succeeded: time, Failed: earlierSuccess, Suspect: undefined }[ending.outcome],
     ...ending,
   })
+  return omitUndefined<LastTurn>({ ...turn, succeededAt: successAfter(before, turn) })
 }
 
 /** Returns the span of a turn that this process has not seen: as the node remembers it, or else that of its command. */

@@ -14,8 +14,10 @@ import { invalid, type MaintainRequest, RunError, refusal } from './maintain-req
 import { doubtedNodes, isSubjectOf, isSuspectOfRun } from './node-changes.ts'
 import {
   type CommandRecord,
+  changeOf,
   finishedCount,
   isFinished,
+  isSameChange,
   isSkipped,
   isWrittenOff,
   RUN_OBJECT,
@@ -63,19 +65,29 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: FoundRun |
   )
 }
 
+/** Whether the same command line starts a run and continues it. */
+export const isRepeatable = ({ isScheduled, options }: MaintainRequest): boolean =>
+  isScheduled || options.change !== undefined
+
 const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options']> => ({
-  scheduled: true,
-  program: request.program,
+  ...(request.isScheduled && { scheduled: true }),
+  ...(isRepeatable(request) && { program: request.program }),
 })
 
+/** Throws if the request would continue the run under another change, whose nodes would then get the wrong receipts. */
+export function refuseOtherChange({ options, isScheduled }: MaintainRequest, stored: FoundRun): void {
+  const [own, other] = [changeOf({ ...options, scheduled: isScheduled }), changeOf(readable(stored).options)]
+  if (!isSameChange(own, other)) refuseUnfinished(stored, `of the change ${other}`)
+}
+
 /**
- * Returns the record with the digest of the request's command, unless it is a retirement. With `--scheduled`, nodes that
- * got other arguments are then due again. Another program gets here only if the user has accepted it with `--resume`.
+ * Returns the record with the digest of the request's command, unless it is a retirement. If the same command line continues the run,
+ * nodes that got other arguments are then due again. Another program gets here only if the user has accepted it with `--resume`.
  */
 function withCommandOf(request: MaintainRequest, record: RunRecord, { nodes, digestFor }: Circumstances): RunRecord {
   if (record.options.retirement || record.options.drill || request.command.length === 0) return record
   const next = { ...record, options: { ...record.options, commandDigest: digestFor(record.id) } }
-  return request.isScheduled && record.options.program === request.program ? withChangedCommand(next, nodes) : next
+  return isRepeatable(request) && record.options.program === request.program ? withChangedCommand(next, nodes) : next
 }
 
 /** Returns the program with which `--scheduled` began the run, if the request has a different one, as another schedule would. */
@@ -89,7 +101,7 @@ export function otherProgramWarning(request: MaintainRequest, stored: FoundRun):
 }
 
 /**
- * Returns the request and the stored run with which `--scheduled` continues. Its command line is complete, so an option
+ * Returns the request and the stored run with which `--scheduled` or `--change` continues. Its command line is complete, so an option
  * that has been removed from it no longer applies. The number of checks is kept, so that a missing one is refused.
  */
 export function asScheduledResume<Found extends FoundRun>(
@@ -97,7 +109,8 @@ export function asScheduledResume<Found extends FoundRun>(
   stored: Found,
 ): [MaintainRequest, Found] {
   const record = readable(stored)
-  if (!record.options.scheduled) refuseUnfinished(stored, 'that --scheduled did not begin')
+  if (request.isScheduled && !record.options.scheduled) refuseUnfinished(stored, 'that --scheduled did not begin')
+  refuseOtherChange(request, stored)
   if (!sameStatus(request.selection, record.selection)) refuseUnfinished(stored, 'with other selectors')
   const former = otherProgram(request, stored)
   // The finished nodes would never get this program, and yet the run would succeed.
@@ -106,6 +119,7 @@ export function asScheduledResume<Found extends FoundRun>(
   const options = omitUndefined<RunRecord['options']>({
     ...RUN_DEFAULTS,
     checks: record.options.checks,
+    scheduled: record.options.scheduled,
     ...scheduledOptions(request),
   })
   return [
@@ -148,10 +162,7 @@ export function newRecord(
   const { verb, options, selection } = request
   refuseUnfinished(stored)
   const record = omitUndefined<RunRecord>({
-    ...newIdentity(
-      { ...RUN_DEFAULTS, ...options, ...(request.isScheduled && scheduledOptions(request)) },
-      circumstances,
-    ),
+    ...newIdentity({ ...RUN_DEFAULTS, ...options, ...scheduledOptions(request) }, circumstances),
     selection,
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
     commands: acceptedSuspects(request, nodes, now),
@@ -216,7 +227,7 @@ export function recordToResume(
   const resumed = resumedRecord(before, nodes, withStoredRetirement(request, before), now)
   const record = withCommandOf(request, resumed, circumstances)
   // A suspect node that passes its test would count as done, although it got other arguments.
-  const isOutdated = request.isScheduled && nodesWithOtherCommand(record).length > 0
+  const isOutdated = isRepeatable(request) && nodesWithOtherCommand(record).length > 0
   if (isOutdated || interruptedTest(record, nodes) === undefined) refuseBrokenNodes(record, nodes)
   if (record.options.retirement) refuseGrownPool(record, nodes)
   refuseDeleted(record, nodes)
@@ -243,7 +254,7 @@ function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writ
   throw refusal(
     'a command of this run may still be running',
     unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
-    `check the node, and ${writer}; then add ${request.isScheduled ? '--resume with ' : ''}${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}`,
+    `check the node, and ${writer}; then add ${isRepeatable(request) ? '--resume with ' : ''}${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}`,
     { nodes: unknown.map(([name]) => name), resumes: true },
   )
 }

@@ -65,9 +65,13 @@ export interface RunOptions {
   readonly maxUnavailable?: number | string
   readonly allowLastWorker?: boolean
   readonly orderBy?: string
+  /** What the command brings, if the user has named it. */
+  readonly change?: string
+  /** Whether the run leaves out every node that has ever had its named change. */
+  readonly isAppliedOnce?: boolean
   /** Whether `--scheduled` began the run, and so may continue it. */
   readonly scheduled?: boolean
-  /** With `--scheduled`, the file name of the program that runs for each node. Its arguments may be secret, and are not stored. */
+  /** With `--scheduled` or `--change`, the file name of the program that runs for each node. Its arguments may be secret, and are not stored. */
   readonly program?: string
   /** In `kobe node maintain`, a salted digest of the present command with its arguments. */
   readonly commandDigest?: string
@@ -215,6 +219,11 @@ export interface RunRecord {
   /** The parts with a lower number have been proven: a moved pod has passed its soak on a node that one of them, or a later part, has changed. */
   readonly provenParts?: number
 }
+
+export const changeOf = ({ change, scheduled }: Partial<RunOptions>): string =>
+  change ?? (scheduled ? 'scheduled' : 'manual')
+
+export const isSameChange = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
 
 export const verbOf = ({ options }: RunRecord): 'maintain' | 'retire' => (options.retirement ? 'retire' : 'maintain')
 

@@ -21,11 +21,14 @@ export const isRetired = (node: Node): boolean => node.spec?.unschedulable === t
  */
 export const hasHadCommand = (node: Node): boolean => isRetired(node) && tracesOf(node).includes('command')
 
-export function matchesSelector({ names, zones, matchLabels }: NodeSelector, node: Node): boolean {
+export function isSelected({ names, zones, matchLabels }: NodeSelector, node: Node): boolean {
   const { name, labels } = node.metadata
   const isInZone = zones?.includes(zoneOf(node) ?? '') !== false
-  return !isControlNode(node) && names?.includes(name) !== false && isInZone && labelsMatch(matchLabels, labels)
+  return names?.includes(name) !== false && isInZone && labelsMatch(matchLabels, labels)
 }
+
+export const matchesSelector = (selector: NodeSelector, node: Node): boolean =>
+  !isControlNode(node) && isSelected(selector, node)
 
 export const nodesToRetire = (selector: NodeSelector, nodes: readonly Node[]): string[] =>
   nodes.flatMap((node) => (matchesSelector(selector, node) && !hasHadCommand(node) ? node.metadata.name : []))

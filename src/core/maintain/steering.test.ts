@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { node } from '../../../test/support/fixtures/workloads.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
-import { isRecent } from './last-turn.ts'
+import { hasHadChange } from './receipts.ts'
 import type { CommandRecord, RunRecord } from './record.ts'
 import { freezesToLift, type RunRequest, withFreeze } from './requests.ts'
 import { commandsLeftRunning, lifeOf, type RunLife, type RunState } from './run-life.ts'
@@ -113,7 +113,7 @@ describe('a stored time', () => {
     const turn = { time, succeededAt: time, seconds: 1, run: 'maintain-0', user: 'ada', outcome: 'Succeeded' }
     const plain = node('worker-1')
     const metadata = { ...plain.metadata, annotations: { [Annotation.lastMaintenance]: JSON.stringify(turn) } }
-    expect(isRecent(recordWith({}), { ...plain, metadata }, NOW)).toBe(expected)
+    expect(hasHadChange(recordWith({}), { ...plain, metadata }, NOW)).toBe(expected)
   })
 
   test.each([

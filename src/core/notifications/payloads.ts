@@ -92,10 +92,9 @@ export function payloadsFor(receiver: Receiver, cluster: ClusterRef, notificatio
  */
 function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = Number.POSITIVE_INFINITY): string {
   const { event, operation, message, remedy } = notification
+  const purpose = [operation?.change, operation?.reason].filter(Boolean).join(', ')
   const subject =
-    operation === undefined
-      ? 'Cluster'
-      : `${operation.type} ${operation.name}${operation.reason ? ` (${operation.reason})` : ''} on cluster`
+    operation === undefined ? 'Cluster' : `${operation.type} ${operation.name}${purpose && ` (${purpose})`} on cluster`
   const headline = `${subject} ${cluster.name} ${VERBS[event]}`
   if (event === 'Started') return headline
   const next = remedy !== undefined && NEEDS_A_PERSON.includes(countsAs(notification)) ? `. Next: ${remedy}` : ''

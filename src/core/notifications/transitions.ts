@@ -19,6 +19,8 @@ export interface OperationRef {
   readonly type: string
   /** Why the user has started a run. */
   readonly reason?: string
+  /** The change of a run, if the user has named it. */
+  readonly change?: string
 }
 
 export interface Notification {

@@ -161,6 +161,33 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     expect([world.ran(), received]).toMatchObject([['worker-1'], [beat, { ...beat, message: 'no node is due' }]])
   })
 
+  test('a fix on every node does not hide the one whose updates have failed', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const { world, alice, bob } = await startTeam(cleanup)
+    const nodes = '--node worker-1 --node worker-2'
+    const run = (options: string) => alice(`maintain --yes --settle-time 0s --soak 1s ${nodes} ${options} ${PATCH}`)
+    const updates = '--change os-updates --scheduled --older-than 30d'
+    world.script('worker-2', 'exit 3')
+    await expectEnd(run(updates), 9, 'the change os-updates recurs')
+    await expectEnd(run('--change CVE-1'), 11, 'an unfinished run of the change os-updates')
+    await expectEnd(alice('maintain --abort --yes'), 0)
+    await world.sim.kubectl('uncordon', 'worker-2')
+    await expectEnd(run('--change CVE-1'), 9, 'the change CVE-1 is applied once')
+    world.script('worker-2', '')
+    world.write('ran', '')
+    await expectEnd(run('--change cve-1'), 0, 'Continuing the run')
+    await expectEnd(run('--change CVE-1'), 0)
+    expect(world.ran()).toEqual(['worker-2'])
+
+    const status = (change: string) => bob(`status ${nodes} --fail-on-overdue --change ${change}`)
+    await expectEnd(status('CVE-1'), 0, '2 of 2 nodes have CVE-1')
+    await expectEnd(status('os-updates'), 13, 'its command exited with 3', '1 node lacks os-updates: worker-2')
+    await expectEnd(status('os-updates --older-than 30d'), 0, 'the node is younger than --older-than')
+    await expectEnd(status('os-updates --node worker-9'), 2, 'worker-9 is not selected')
+    await expectEnd(run(updates), 0)
+    expect(world.ran()).toEqual(['worker-2', 'worker-2'])
+  })
+
   test('cancel --wait outlasts a link that stalls for 25 seconds while a command runs', async () => {
     await using cleanup = new AsyncDisposableStack()
     const team = await startTeam(cleanup)

@@ -34,7 +34,8 @@ export async function leftoversIn(client: KubeClient): Promise<string[]> {
     [...Object.keys({ ...labels, ...annotations }), ...(spec?.taints ?? []).map(({ key }) => key)]
       .filter(
         (key) =>
-          /^kobe\.kunobi\.ninja|scale-down-disabled|exclude-from/.test(key) && key !== Annotation.lastMaintenance,
+          /^kobe\.kunobi\.ninja|scale-down-disabled|exclude-from/.test(key) &&
+          ![Annotation.lastMaintenance, Annotation.receipts].some((kept) => kept === key),
       )
       .concat(spec?.unschedulable ? ['cordon'] : [])
       .map((key) => `${name}: ${key}`),

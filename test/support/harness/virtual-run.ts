@@ -72,7 +72,7 @@ async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<MaintainRe
   const { assumeDone = unknown } = run
   return {
     verb: options.retirement ? 'retire' : 'maintain',
-    mode: record && (!scheduled || retry.length + assumeDone.length > 0) ? 'resume' : 'start',
+    mode: record && ((!scheduled && !options.change) || retry.length + assumeDone.length > 0) ? 'resume' : 'start',
     isScheduled: scheduled,
     command: options.retirement?.hasCommand === false ? [] : ['sh', script, '{node}'],
     program: 'sh',

@@ -99,3 +99,12 @@ export const clusterOptionsOf = (input: CommandInput): string[] =>
   (['kubeconfig', 'context'] as const).flatMap((name) =>
     [stringOption(input, name) ?? []].flat().flatMap((value) => [`--${name}`, value]),
   )
+
+export function changeOption(input: CommandInput): string | undefined {
+  const change = stringOption(input, 'change')
+  if (change === undefined || /^\w[\w.-]{0,62}$/.test(change)) return change
+  throw usageError(
+    '--change takes a name of up to 63 letters, digits, dots, dashes and underscores',
+    'write it like os-updates or CVE-2027-0001',
+  )
+}

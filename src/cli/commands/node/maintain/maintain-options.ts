@@ -76,6 +76,10 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
       both: 'write the timeline to this file, also after a failure: JSON if it ends with .json, otherwise Markdown',
       complete: 'file',
     },
+    '--change <name>': {
+      maintain:
+        'what the command brings, such as CVE-2027-0001; each node gets it once, unless an option such as --older-than makes it recur',
+    },
     '--reason <text>': { both: 'why you start the run, such as a ticket; shown in the status, Events and report' },
     '--notify <receiver>': {
       both: 'send notifications to webhook=SOURCE, slack=SOURCE, pagerduty=SOURCE or heartbeat=SOURCE, where env:NAME or file:PATH has the address or key; may be repeated',
@@ -107,7 +111,7 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     '--zone <name>': { both: asInRollout('--zone'), repeatable: true },
     '--label <key=value>': { both: asInRollout('--label'), repeatable: true },
     '--older-than <duration>': {
-      maintain: 'only nodes that no run has maintained successfully for this long, such as 30d',
+      maintain: 'only nodes on which the same change has not succeeded for this long, such as 30d',
     },
     '--if-condition <type>': {
       maintain: 'only nodes where this condition is True, or that request a restart; may be repeated',

@@ -23,7 +23,7 @@ import {
 } from '../../../define-command.ts'
 import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
 import { usageError } from '../../../user-error.ts'
-import { clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
+import { changeOption, clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
 import { REFUSED_OPTIONS } from './maintain-options.ts'
 import { parseUntil } from './until-option.ts'
 import { parseWindow } from './window-option.ts'
@@ -76,6 +76,7 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
       'nextIf',
       'until',
       'replace',
+      'change',
       'skip',
       ...(retires ? [] : SELECTORS),
     ]) ??
@@ -177,6 +178,14 @@ function countChecks(input: CommandInput): RunOptions['checks'] {
   return Object.values(counts).some(Boolean) || input.options.withoutChecks ? counts : undefined
 }
 
+/** A resume keeps whether its change recurs, because it need not repeat the options that say so. */
+function changeOptionsOf(input: CommandInput): Partial<RunOptions> {
+  const change = changeOption(input)
+  if (change === undefined) return {}
+  const recurs = firstGiven(input, ['scheduled', 'olderThan', 'onlyIf', 'ifCondition', 'ifAnnotation']) !== undefined
+  return input.options.resume ? { change } : { change, isAppliedOnce: !recurs }
+}
+
 function roomOptionsOf(input: CommandInput): Partial<RunOptions> {
   const roomNamespace = stringOption(input, 'roomNamespace')
   const window = stringOption(input, 'roomWindow')
@@ -263,6 +272,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       skip: givenList(input, 'skip'),
       maxFailed: maxFailedOf(input),
       reason: reasonOption(input),
+      ...changeOptionsOf(input),
       olderThan: durationText(input, 'olderThan'),
     }),
   }

@@ -3,14 +3,17 @@ import {
   type CommandInput,
   defineCommand,
   durationOption,
+  firstGiven,
+  flagOf,
   stringOption,
 } from '../../../define-command.ts'
 import { EXIT_ON_FREEZE } from '../../../nodes/begin-operation.ts'
 import { findOperation, type OperationAnswer } from '../../../nodes/find-operation.ts'
 import { printOperation, printOperations } from '../../../nodes/operation-table.ts'
+import { SELECTOR_OPTIONS } from '../../../nodes/rollout-options.ts'
 import { watchOperation } from '../../../terminal/live/watch-operation.ts'
 import { usageError } from '../../../user-error.ts'
-import { RUN_TARGET_OPTIONS, targetsRun } from '../kubeconfig-options.ts'
+import { changeOption, RUN_TARGET_OPTIONS, targetsRun } from '../kubeconfig-options.ts'
 import { showFleet } from './fleet-status.ts'
 
 export const nodeStatusCommand = defineCommand({
@@ -25,6 +28,10 @@ export const nodeStatusCommand = defineCommand({
     ['kobe node status prod-1', 'the latest operation of a cluster, node by node'],
     ['kobe node status prod-1 --follow', 'follow it until it ends'],
     ['kobe node status --context prod', 'the run of `kobe node maintain`, and when each node was patched'],
+    [
+      'kobe node status --context prod --change os-updates --older-than 35d --fail-on-overdue',
+      'fail if a node is overdue',
+    ],
   ],
   args: [
     {
@@ -40,10 +47,27 @@ export const nodeStatusCommand = defineCommand({
     { flags: '--timeout <duration>', description: 'stop following after this long; implies --follow' },
     EXIT_ON_FREEZE,
     ...RUN_TARGET_OPTIONS,
+    {
+      flags: '--change <name>',
+      description: 'with --context: list the nodes that have this change, and those that lack it',
+    },
+    {
+      flags: '--older-than <duration>',
+      description: 'with --change: count only successes within this time, and excuse younger nodes',
+    },
+    { flags: '--fail-on-overdue', description: 'with --change: exit with 13 if a node lacks it' },
+    { flags: '--group <name>', description: 'workers (the default) or control; may be repeated', repeatable: true },
+    ...SELECTOR_OPTIONS,
   ],
   async run(context, input) {
-    if (!targetsRun(input, ['fleet', 'follow', 'timeout', 'exitOnFreeze'])) return await showOperations(context, input)
-    // The import is lazy because the module pulls in a Kubernetes client, which most commands do not need.
+    const isRun = targetsRun(input, ['fleet', 'follow', 'timeout', 'exitOnFreeze'])
+    const change = changeOption(input)
+    const ofChange = firstGiven(input, ['olderThan', 'failOnOverdue', 'group', 'node', 'zone', 'label'])
+    if (ofChange && change === undefined) throw usageError(`${flagOf(ofChange)} needs --change`, 'add that option')
+    if (change !== undefined && !isRun) throw usageError('--change needs --context or --kubeconfig', 'add one of them')
+    if (!isRun) return await showOperations(context, input)
+    // The imports are lazy because the modules pull in a Kubernetes client, which most commands do not need.
+    if (change !== undefined) return await (await import('../run/change-status.ts')).showChange(context, input, change)
     return await (await import('../run/run-status.ts')).showRun(context, input)
   },
 })
