@@ -20,17 +20,7 @@ import { blockedNodes, plannedNodes } from '../core/maintain/next-night.ts'
 import { nodesByName } from '../core/maintain/node-changes.ts'
 import { withPart } from '../core/maintain/parts.ts'
 import type { Circumstances } from '../core/maintain/prepare.ts'
-import {
-  asScheduledResume,
-  isRepeatable,
-  newIdentity,
-  newRecord,
-  otherProgramWarning,
-  recordToResume,
-  refuseOtherChange,
-  refuseOtherCommand,
-  refuseUnfinished,
-} from '../core/maintain/prepare.ts'
+import { newIdentity, newRecord, recordToResume, refuseUnfinished } from '../core/maintain/prepare.ts'
 import type { RunPart } from '../core/maintain/record.ts'
 import { isFinished, roomOf } from '../core/maintain/record.ts'
 import { withChangedRetried } from '../core/maintain/repair.ts'
@@ -46,6 +36,7 @@ import { askOnlyIf, requirePlaysFor } from './ask-nodes.ts'
 import type { Caller, Ending, RunCluster } from './caller.ts'
 import { type Choice, chooseNodes } from './choose-nodes.ts'
 import { endRun } from './end-run.ts'
+import { findRun } from './find-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
 import { leftOutError, openNodes, requireWorkersToSkip, waitingNodes } from './left-out.ts'
@@ -54,10 +45,10 @@ import { createNotifier, notifyOfEnd } from './notify.ts'
 import { OperationRunner } from './operation-runner.ts'
 import { askUser, GRANT_RIGHTS, requirePlaceholders, requireRights } from './require-rights.ts'
 import { RunChecks } from './run-checks.ts'
-import { observePresence, RunLock } from './run-lock.ts'
+import { RunLock } from './run-lock.ts'
 import type { FailedReceiver } from './run-notifier.ts'
 import { RunStore, readRun, type StoredRun } from './run-store.ts'
-import { endOfWork, refuseFrozen, refuseLiveRun, type Session, takeLock } from './session.ts'
+import { endOfWork, refuseFrozen, type Session, takeLock } from './session.ts'
 
 /** What has become of a request. It has neither `abort` nor `ending` if no node was touched. */
 export interface Outcome {
@@ -101,32 +92,6 @@ function refusalOf({ context, server }: RunCluster, error: unknown): RunError | 
   if (error instanceof RunError) return ['Refused', 'Denied'].includes(error.kind) ? error : undefined
   const fix = isKubeError(error, 'Forbidden') ? GRANT_RIGHTS : isLoginError(error) && LOG_IN
   return fix ? new RunError('Denied', `cannot use the cluster of context ${context} at ${server}`, { fix }) : undefined
-}
-
-/** Refuses the request if another run is alive, or if runs are frozen. A request that may change the unfinished run takes the lock. */
-async function requireFreeCluster(session: Session, changesRun: boolean): Promise<void> {
-  const { request, cluster, caller, lock } = session
-  if (changesRun) await takeLock(session)
-  const { clock } = cluster
-  const presence = changesRun ? undefined : await observePresence(cluster.client, { clock, signal: caller.cancel })
-  refuseLiveRun(presence?.live)
-  if (request.mode !== 'abort') refuseFrozen((presence ?? lock).requests)
-}
-
-/** Reads the unfinished run, under the lock if the request may change it, and decides whether `--scheduled` continues it. */
-async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | undefined]> {
-  const { request, cluster, caller } = session
-  const mayResume = request.mode === 'start' && isRepeatable(request) && (await readRun(cluster.client)) !== undefined
-  await requireFreeCluster(session, (request.mode !== 'start' || mayResume) && !request.isDryRun)
-  const stored = await readRun(cluster.client)
-  refuseOtherCommand(request, stored)
-  if (stored && request.mode === 'resume' && request.options.change) refuseOtherChange(request, stored)
-  if (!mayResume || stored === undefined) return [request, stored]
-  const resumed = asScheduledResume(request, stored)
-  caller.say('Info', `Continuing the run that began at ${stored.record?.startedAt}.`)
-  const warning = otherProgramWarning(request, stored)
-  if (warning !== undefined) caller.say('Warning', `warning: ${warning}`)
-  return resumed
 }
 
 function circumstancesOf({ request, cluster, caller }: Session, nodes: readonly Node[]): Circumstances {
