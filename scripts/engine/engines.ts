@@ -29,7 +29,7 @@ import { ensureNodeImage, nodeImageArchive } from '../node-image/build-node-imag
 
 const ROOT = join(import.meta.dirname, '..', '..')
 const MACHINE = join(import.meta.dirname, 'machine.sh')
-const COMMON = ['runc', 'util-linux', 'libstdc++6', 'curl', 'make', 'dnsmasq-base', 'docker-registry']
+const COMMON = ['runc', 'util-linux', 'libstdc++6', 'libatomic1', 'curl', 'make', 'dnsmasq-base', 'docker-registry']
 /** With these, tests imitate other machines: BuildKit, the tar of macOS, and its extended attributes. */
 const OF_OTHER_MACHINES = ['docker-buildx', 'libarchive-tools', 'attr']
 const PACKAGES = { docker: ['docker.io', 'docker-cli', ...OF_OTHER_MACHINES, ...COMMON], podman: ['podman', ...COMMON] }
