@@ -186,6 +186,11 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     await expectEnd(status('os-updates --node worker-9'), 2, 'worker-9 is not selected')
     await expectEnd(run(updates), 0)
     expect(world.ran()).toEqual(['worker-2', 'worker-2'])
+
+    world.script('worker-2', 'exit 3')
+    for (const word of ['wrong', 'right'])
+      await expectEnd(alice(`maintain --yes --settle-time 0s --soak 1s ${nodes} --change CVE-2 ${PATCH} ${word}`), 9)
+    await expectEnd(status('CVE-2'), 13, '2 nodes lack CVE-2', 'an earlier command')
   })
 
   test('cancel --wait outlasts a link that stalls for 25 seconds while a command runs', async () => {

@@ -5,10 +5,13 @@ import { isControlNode } from '../../../../api/node-facts.ts'
 import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
+import { nodesWithOtherCommand, outdatedNodes } from '../../../../core/maintain/changed-command.ts'
 import { type Standing, standingOf } from '../../../../core/maintain/receipts.ts'
+import { changeOf, isSameChange, type RunRecord } from '../../../../core/maintain/record.ts'
 import { isSelected } from '../../../../core/maintain/retired-nodes.ts'
 import { momentOf } from '../../../../core/nodes/state/run-facts.ts'
 import { listNodes } from '../../../../runs/node-marks.ts'
+import { readRun } from '../../../../runs/run-store.ts'
 import { type CommandContext, type CommandInput, durationOption } from '../../../define-command.ts'
 import { describeCluster } from '../../../host/user-cluster.ts'
 import { scopeOf } from '../../../nodes/rollout-options.ts'
@@ -36,8 +39,28 @@ function whyLacking({ receipt, succeededAt }: Standing): string {
   return succeededAt === undefined ? 'it has had no successful turn' : 'its last success is too old'
 }
 
-function nodeView(node: Node, change: string, since: number | undefined, now: number) {
+/** Returns the nodes whose success is from a command that the unfinished run of this change has replaced since. */
+const nodesToRepeat = (record: RunRecord | undefined, change: string): string[] =>
+  record && isSameChange(changeOf(record.options), change)
+    ? [...outdatedNodes(record), ...nodesWithOtherCommand(record)]
+    : []
+
+interface Question {
+  readonly change: string
+  readonly since: number | undefined
+  readonly toRepeat: readonly string[]
+}
+
+function nodeView(node: Node, { change, since, toRepeat }: Question, now: number) {
   const standing = standingOf(node, change, since ?? 0, now)
+  if (toRepeat.includes(node.metadata.name))
+    return {
+      name: node.metadata.name,
+      state: 'Overdue',
+      succeededAt: standing.succeededAt,
+      receipt: standing.receipt,
+      why: 'it has had an earlier command of the unfinished run',
+    }
   const { hasChange, receipt, succeededAt } = standing
   const isExcused = !hasChange && since !== undefined && momentOf(node.metadata.creationTimestamp, 0) > since
   const lack = isExcused ? 'Excused' : 'Overdue'
@@ -57,7 +80,10 @@ export const showChange = (context: CommandContext, input: CommandInput, change:
     const olderThanMs = durationOption(input, 'olderThan')
     const selected = selectedNodes(input, await listNodes(cluster.client))
     const now = cluster.clock.now()
-    const nodes = selected.map((node) => nodeView(node, change, olderThanMs && now - olderThanMs, now))
+    const toRepeat = nodesToRepeat((await readRun(cluster.client))?.record, change)
+    const nodes = selected.map((node) =>
+      nodeView(node, { change, since: olderThanMs && now - olderThanMs, toRepeat }, now),
+    )
     const overdue = nodes.flatMap(({ name, state }) => (state === 'Overdue' ? name : []))
     await output.result({ context: cluster.context, server: cluster.server, change, nodes, overdue }, () => {
       output.line(describeCluster(cluster))
@@ -73,7 +99,7 @@ export const showChange = (context: CommandContext, input: CommandInput, change:
     })
     if (input.options.failOnOverdue && overdue.length > 0)
       throw new UserError(`${plural(overdue.length, 'node lacks', 'nodes lack')} ${change}: ${someOf(overdue)}`, {
-        fix: `remove the cause that each row names, and run \`kobe node maintain --change ${change}\``,
+        fix: `run \`kobe node maintain --change ${change}\` with your command; its plan says if a node is blocked`,
         exitCode: EXIT.faulty,
       })
   })
