@@ -26,6 +26,7 @@ import {
   isWrittenOff,
   type RunOptions,
   type RunRecord,
+  unfinishedCommands,
   withCommand,
 } from './record.ts'
 
@@ -52,6 +53,9 @@ export const hasSucceeded = ({ outcome, retry, unknown, failure, retirement }: C
  */
 export const mayStillRun = ({ outcome, retry, unknown }: CommandRecord): boolean =>
   !retry && (unknown === true || outcome === undefined || outcome === 'TimedOut' || outcome === 'Interrupted')
+
+export const commandsThatMayRun = (record: RunRecord): [string, CommandRecord][] =>
+  unfinishedCommands(record).filter(([, command]) => mayStillRun(command))
 
 export function describeOutcome({ outcome, startedAt, unknown, failure }: CommandRecord): string {
   if (failure !== undefined) return failure

@@ -8,7 +8,7 @@ import { plural } from '../../base/plural.ts'
 import { named } from '../nodes/state/problem.ts'
 import { sameStatus } from '../status-equality.ts'
 import { nodesWithOtherCommand, withChangedCommand } from './changed-command.ts'
-import { describeOutcome, mayStillRun, withFinishedNodes } from './command-stage.ts'
+import { commandsThatMayRun, describeOutcome, withFinishedNodes } from './command-stage.ts'
 import { acceptedSuspects } from './earlier-suspects.ts'
 import { invalid, type MaintainRequest, RunError, refusal } from './maintain-request.ts'
 import { doubtedNodes, isSubjectOf, isSuspectOfRun } from './node-changes.ts'
@@ -249,7 +249,7 @@ function refuseBrokenNodes(record: RunRecord, nodes: readonly Node[]): void {
 }
 
 function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writer: FoundRun['writer']): void {
-  const unknown = unfinishedCommands(record).filter(([, command]) => mayStillRun(command))
+  const unknown = commandsThatMayRun(record)
   if (unknown.length === 0) return
   throw refusal(
     'a command of this run may still be running',

@@ -2,8 +2,8 @@
 
 import { parseDuration } from '../../api/duration.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { mayStillRun } from './command-stage.ts'
-import { type CommandRecord, type RunRecord, unfinishedCommands } from './record.ts'
+import { commandsThatMayRun } from './command-stage.ts'
+import type { CommandRecord, RunRecord } from './record.ts'
 import { isAhead } from './stored-times.ts'
 
 /** How long a run without its API server keeps trying, at most. */
@@ -50,9 +50,6 @@ export interface RunState {
   readonly writer: string | undefined
 }
 
-const openCommands = ({ record }: RunState): [string, CommandRecord][] =>
-  record === undefined ? [] : unfinishedCommands(record).filter(([, command]) => mayStillRun(command))
-
 /**
  * Returns the commands that may outlast a process. `last` is the last state in which it held the Lease, and `next` is
  * the one after that.
@@ -63,5 +60,6 @@ export function commandsLeftRunning(last: RunState, next: RunState): [string, Co
   if (next.life.state === 'Lost' && next.life.holder === holder) return []
   // Whoever takes over from a silent process may change or remove its record, but cannot end its commands.
   const wasOusted = last.life.state === 'Silent' && next.writer !== holder
-  return openCommands(wasOusted ? last : next)
+  const { record } = wasOusted ? last : next
+  return record === undefined ? [] : commandsThatMayRun(record)
 }

@@ -8,18 +8,12 @@ import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { plural } from '../../../../base/plural.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
-import { describeOutcome, mayStillRun } from '../../../../core/maintain/command-stage.ts'
+import { commandsThatMayRun, describeOutcome } from '../../../../core/maintain/command-stage.ts'
 import { failedTurns, nodesNeedingALook } from '../../../../core/maintain/failures.ts'
 import { type LastTurn, lastSuccessOf, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
 import { isSuspectOfRun, nodesDownAgain } from '../../../../core/maintain/node-changes.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
-import {
-  finishedCount,
-  isFinished,
-  type RunRecord,
-  unfinishedCommands,
-  verbOf,
-} from '../../../../core/maintain/record.ts'
+import { finishedCount, isFinished, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
 import { describeFreeze, describeRequest, type RunRequests } from '../../../../core/maintain/requests.ts'
 import type { RunLife, RunState } from '../../../../core/maintain/run-life.ts'
 import { renderOperation } from '../../../../core/maintain/run-objects.ts'
@@ -61,7 +55,7 @@ export async function noteRun(context: CommandContext, cluster: UserCluster): Pr
 
 /** Returns the nodes that need a look as of now, also those of which the stored verdicts say nothing. */
 function troubledNodes(record: RunRecord, life: RunLife, nodes: readonly Node[]): { node: string; why: string }[] {
-  const running = life.state === 'Alive' ? [] : unfinishedCommands(record).filter(([, one]) => mayStillRun(one))
+  const running = life.state === 'Alive' ? [] : commandsThatMayRun(record)
   const all = [
     ...nodesDownAgain(record, nodes).map((node) => ({ node, why: 'it has gone down after its command' })),
     ...running.map(([node, one]) => ({ node, why: `${describeOutcome(one)}; it may still be running` })),
