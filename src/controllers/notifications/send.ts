@@ -59,7 +59,7 @@ export async function sendNotification(
         proxy: deps.proxyFor(url),
         ca,
       })
-      if (response.status >= 300) return failureOf(response)
+      if (response.status >= 300) return failureOf(receiver, response)
     }
     return { state: 'sent' }
   } catch (error) {
@@ -69,10 +69,12 @@ export async function sendNotification(
   }
 }
 
-function failureOf({ status, headers }: OutsideResponse): SendResult {
+function failureOf({ type }: Receiver, { status, headers }: OutsideResponse): SendResult {
+  // PagerDuty also answers 400 for a wrong key, and the page must still go out once that key is corrected.
+  const mayBeWrongKey = type === 'pagerDuty' && status === 400
   return {
-    state: REJECTIONS.includes(status) ? 'rejected' : 'failed',
-    error: `the receiver answered HTTP ${status}`,
+    state: REJECTIONS.includes(status) && !mayBeWrongKey ? 'rejected' : 'failed',
+    error: `the receiver answered HTTP ${status}${mayBeWrongKey ? ', so check its integration key' : ''}`,
     retryAfterMs: (retryAfterSeconds(headers['retry-after']) ?? 0) * 1000,
   }
 }
