@@ -37,6 +37,8 @@ export type RotationLabel = 'uninitialized' | 'updated' | 'old' | 'draining' | '
 export interface WorkloadFacts {
   /** The `namespace/name` of each running pod that the drain may let finish instead of evicting it. */
   readonly longJobs: readonly string[]
+  /** When the newest of those pods was created. */
+  readonly newestLongJob?: string | undefined
   /** The position in `spec.order`, counted from 1, of the last service tier that has a pod on the node. It is 0 if there is none. */
   readonly tier: number
   /** Whether the node runs pods with persistent volumes. */

@@ -23,7 +23,7 @@ import { pendingProblem } from './recovery.ts'
 
 /**
  * Returns until when the node's long jobs may run, in epoch milliseconds, or undefined in a plain drain. New jobs
- * do not extend this deadline. In automatic mode, it also carries over to the next operation.
+ * do not extend this deadline. In automatic mode and in a run, it also carries over to the next operation.
  */
 export function jobDeadline(facts: RunFacts, member: ClusterNode): number | undefined {
   const { waitCompleted } = facts.spec.drain
@@ -34,18 +34,21 @@ export function jobDeadline(facts: RunFacts, member: ClusterNode): number | unde
 
 /**
  * Returns when the node began to wait for its long jobs. A wait from before the node's last boot, or before the
- * policy's target changed, is ignored, because it was for a different change.
+ * policy's target changed, is ignored, because it was for a different change. A run returns its nodes to service
+ * between its nights, so there a wait from before a job began is ignored too.
  */
-function waitingSince({ observed }: RunFacts, { name, node }: ClusterNode): string | undefined {
+function waitingSince({ observed, profile }: RunFacts, { name, node, workload }: ClusterNode): string | undefined {
   const { jobWaits, policy } = observed.cluster.status ?? {}
   const { since = '', bootId = '' } = jobWaits?.find((one) => one.name === name) ?? {}
-  return policy !== undefined && policy.targetSince <= since && bootId === node?.bootId ? since : undefined
+  const earliest = profile.worksInParts ? workload?.newestLongJob : policy?.targetSince
+  return earliest !== undefined && earliest <= since && bootId === node?.bootId ? since : undefined
 }
 
 /** Returns the `status.jobWaits` to write when the operation ends. `next` lists the nodes that are next in line. */
 export function jobWaitsAfter(facts: RunFacts, next: readonly ClusterNode[]): ManagedClusterStatus['jobWaits'] {
   const { observed, lock } = facts
-  const waiting = new Set(isAutomatic(observed.operation) ? next.filter((member) => isPostponed(facts, member)) : [])
+  const goesOn = isAutomatic(observed.operation) || facts.profile.worksInParts
+  const waiting = new Set(goesOn ? next.filter((member) => isPostponed(facts, member)) : [])
   const waits = observed.members.flatMap((member) => {
     const since = waitingSince(facts, member) ?? (waiting.has(member) ? lock.startedAt : undefined)
     // An upgraded node may keep its boot ID, so its wait is dropped as soon as the node needs no more work.

@@ -25,8 +25,11 @@ export function workloadOf(
     const [label = '', value] = entry.split('=')
     return value !== undefined && moved.some(({ metadata }) => metadata.labels?.[label] === value)
   }
+  const longJobs = moved.filter((pod) => isLongJob(pod, drain.waitCompleted?.matchLabels))
+  const created = longJobs.flatMap(({ metadata }) => metadata.creationTimestamp ?? []).sort()
   return {
-    longJobs: moved.filter((pod) => isLongJob(pod, drain.waitCompleted?.matchLabels)).map(podName),
+    longJobs: longJobs.map(podName),
+    ...(created.length > 0 && { newestLongJob: created.at(-1) }),
     tier: order.findLastIndex(runsTier) + 1,
     stateful: moved.some((pod) => servedClaims(pod).length > 0),
     controllers: isInBatch ? moved.flatMap((pod) => controllerKey(pod) || []) : [],

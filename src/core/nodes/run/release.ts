@@ -21,8 +21,11 @@ import { jobWaitsAfter } from '../availability/long-jobs.ts'
 import { unprovenNodesAfter } from '../availability/proof/soak-record.ts'
 import { unverifiedNodesAfter } from '../availability/proof/watched-nodes.ts'
 import { damageAfter } from '../availability/records/damage.ts'
-import { workOf } from '../batches/pick-batch.ts'
+import { undrainableNodes } from '../batches/blocked-nodes.ts'
+import { queuedNodes, workOf } from '../batches/pick-batch.ts'
 import { capacityOf, clusterProblem, halfUpgraded } from '../limits/health.ts'
+import { disruptionVeto } from '../limits/left-out.ts'
+import { isSetAside } from '../limits/set-aside.ts'
 import { neededLabelsOf } from '../limits/successor-labels.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { unmarkOldNodes } from '../neighbours/node-labels.ts'
@@ -177,7 +180,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     unverifiedNodes: unverifiedNodesAfter(facts),
     formerSettings: formerSettingsAfter(facts, outcome),
     owedHooks: bounded(owedHooks(facts)),
-    jobWaits: jobWaitsAfter(facts, workOf(facts).queue[0]?.candidates ?? []),
+    jobWaits: jobWaitsAfter(facts, nextInLine(facts)),
     state: endOf(facts, outcome),
     rotation: 'Freeze',
     capacity: facts.observed.machinesKnown ? capacityOf(members) : status.capacity,
@@ -216,4 +219,23 @@ function endOf(facts: RunFacts, outcome: Outcome): ClusterState {
     healthy: outcome.reason !== NodeReason.Restored && problem === undefined,
     giveBack: endsBeforeWork(outcome.reason),
   })
+}
+
+/**
+ * Returns the nodes whose turn would have been next. The end of a run's time leaves all its nodes out, and it has
+ * waited for those with long jobs only if it had no other node that it could drain.
+ */
+function nextInLine(facts: RunFacts): readonly ClusterNode[] {
+  const { queue, leftOut } = workOf(facts)
+  if (!facts.profile.worksInParts) return queue[0]?.candidates ?? []
+  const late = leftOut.flatMap(
+    ({ name, reason }) => (reason === NodeReason.WindowClosed && facts.byName.get(name)) || [],
+  )
+  const left = [...queuedNodes({ queue, leftOut }), ...late]
+  const busy = left.filter(({ workload }) => workload?.longJobs.length)
+  if (busy.length === 0) return []
+  const blocked = undrainableNodes(facts)
+  const canGo = (member: ClusterNode): boolean =>
+    !busy.includes(member) && !blocked.has(member.name) && !isSetAside(facts, member) && !disruptionVeto(member)
+  return left.some(canGo) ? [] : busy
 }

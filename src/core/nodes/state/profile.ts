@@ -46,6 +46,8 @@ export interface Profile {
   readonly excusesCommandTime: boolean
   /** Whether `lock.done` includes the nodes from before a resume, which another operation has changed. */
   readonly countsEarlierParts: boolean
+  /** Whether the operation is one part of a run, whose next part may begin a day later, after its nodes were back in service. */
+  readonly worksInParts: boolean
   /** Whether the result only counts the nodes, because the caller lists them with the outcomes of their commands. */
   readonly onlyCountsNodes: boolean
   readonly words: Words
@@ -109,6 +111,7 @@ const UPDATE: Profile = {
   skipsVirtualNodes: false,
   excusesCommandTime: false,
   countsEarlierParts: false,
+  worksInParts: false,
   onlyCountsNodes: false,
   words: OPERATOR_WORDS,
 }
@@ -121,6 +124,7 @@ const MAINTAIN: Profile = {
   skipsVirtualNodes: true,
   excusesCommandTime: true,
   countsEarlierParts: true,
+  worksInParts: true,
   onlyCountsNodes: true,
   words: RUN_WORDS,
 }
