@@ -4,6 +4,7 @@
  *   Due -> Running -> Failed
  *                  -> Waiting: for a reboot if one is expected or possible, then for its Lease -> Back -> Done
  */
+
 import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
@@ -14,6 +15,7 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CommandFacts, ListedMachine } from '../nodes/provider-facts.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
+import { whyHeldBack, whySetAside } from './held-nodes.ts'
 import { currentBootId, hasStrayReboot, idOf, isChosen, isNamesake, isRecreated, RECREATED } from './node-changes.ts'
 import {
   type CommandRecord,
@@ -53,6 +55,8 @@ export const hasSucceeded = ({ outcome, retry, unknown, failure, retirement }: C
  */
 export const mayStillRun = ({ outcome, retry, unknown }: CommandRecord): boolean =>
   !retry && (unknown === true || outcome === undefined || outcome === 'TimedOut' || outcome === 'Interrupted')
+
+export const hasFailed = (command: CommandRecord): boolean => !mayStillRun(command) && !hasSucceeded(command)
 
 export const commandsThatMayRun = (record: RunRecord): [string, CommandRecord][] =>
   unfinishedCommands(record).filter(([, command]) => mayStillRun(command))
@@ -162,12 +166,6 @@ export interface Circumstances {
 
 const lateNodes = memoize(({ outdated = [], retaken = [] }: RunRecord) => new Set([...outdated, ...retaken]))
 
-function whySetAside(record: RunRecord, name: string): CommandFacts['leftOut'] {
-  if (isSkipped(record, name)) return { reason: NodeReason.SkippedByName, message: 'it is named with --skip' }
-  const failure = failureOf(record, name)
-  return failure?.turn === 'None' ? { reason: NodeReason.SetAside, message: failure.why } : undefined
-}
-
 function whyLeftOut({ leftOut, until }: Circumstances, now: number): CommandFacts['leftOut'] {
   if (leftOut !== undefined) return { reason: NodeReason.NeededByRun, message: leftOut }
   const hasPassed = until !== undefined && now >= until
@@ -205,7 +203,7 @@ function ownStage(record: RunRecord, node: Node, circumstances: Circumstances, n
     state: 'Running',
     command: omitUndefined({
       stage: 'Due',
-      leftOut: whyLeftOut(circumstances, now),
+      leftOut: whyLeftOut(circumstances, now) ?? whyHeldBack(record, name),
       keepsCordon: command?.retry,
       isRetried: circumstances.isRetried || undefined,
       goesLast: lateNodes(record).has(name),

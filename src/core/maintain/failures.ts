@@ -1,13 +1,21 @@
 /** Keeps the record of the workers that `--max-failed` applies to, and decides when a resumed run tries them again. */
 
 import type { Node } from '../../api/builtin/node.ts'
-import { hasReadyCondition } from '../../api/node-facts.ts'
+import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import type { OperationLock } from '../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { hasSucceeded, mayStillRun } from './command-stage.ts'
-import { currentBootId } from './node-changes.ts'
-import { type Failure, failureOf, isFinished, isSetAside, type RunRecord, withCommand } from './record.ts'
+import { describeOutcome, hasFailed, hasSucceeded, mayStillRun } from './command-stage.ts'
+import { currentBootId, isSuspectOfRun } from './node-changes.ts'
+import {
+  type Failure,
+  failureOf,
+  isFinished,
+  isOfPresentPart,
+  isSetAside,
+  type RunRecord,
+  withCommand,
+} from './record.ts'
 
 export const failuresOf = (record: RunRecord): [string, Failure][] =>
   Object.keys(record.failures ?? {}).flatMap((name) => {
@@ -30,10 +38,33 @@ export function withVerdicts(record: RunRecord, { failures = [] }: Pick<Operatio
       why: message,
       isBlocked: verdict === 'Blocked' || undefined,
       hasBegun: record.commands.has(name) || undefined,
+      wasFirst: failureOf(record, name)?.wasFirst,
       turn: verdict === 'OverLimit' ? 'First' : 'None',
     }),
   ])
   return added.length === 0 ? record : withFailures(record, [...failuresOf(record), ...added])
+}
+
+/**
+ * Returns the record in which the command that has failed as the first of the last night counts against `--max-failed`.
+ * Otherwise a single node with a full disk would go first every night, and no other would ever be patched.
+ */
+export function withFirstFailure(record: RunRecord, nodes: ReadonlyMap<string, Node>): RunRecord {
+  const lastNight = [...record.commands].filter(([, command]) => isOfPresentPart(record, command))
+  if (lastNight.some(([, command]) => isFinished(command)))
+    return withFailures(
+      record,
+      failuresOf(record).map(([name, { wasFirst: _cleared, ...failure }]) => [name, failure]),
+    )
+  const added = lastNight.flatMap(([name, command]): [string, Failure][] => {
+    const node = nodes.get(name)
+    const isSound = node !== undefined && hasReadyCondition(node) && !isSuspectOfRun(node) && !isControlNode(node)
+    const isNew = !!record.options.maxFailed && hasFailed(command) && failureOf(record, name)?.hasBegun === undefined
+    return isSound && isNew
+      ? [[name, { why: describeOutcome(command), hasBegun: true, wasFirst: true, turn: 'Last' }]]
+      : []
+  })
+  return withFailures(record, [...failuresOf(record), ...added])
 }
 
 function nextTurn({ commands, options }: RunRecord, node: Node): Failure['turn'] {

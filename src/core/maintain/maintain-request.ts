@@ -12,8 +12,6 @@ export interface MaintainRequest extends Resumption {
   readonly mode: 'start' | 'resume' | 'abort'
   /** True with `--scheduled`. The mode `start` then becomes `resume` if that option has left an unfinished run. */
   readonly isScheduled: boolean
-  /** True if `--scheduled` has turned the request into a resume. Such a run may choose its nodes again. */
-  readonly isNextNight?: boolean
   readonly command: readonly string[]
   /** The file name of the command's program. Unlike the arguments, it may be stored. */
   readonly program: string

@@ -93,6 +93,8 @@ export interface Failure {
   readonly isBlocked?: true
   /** Set if a command had begun on the node when it failed. */
   readonly hasBegun?: true
+  /** Set if its command failed as the first of a night, and no node has been finished since. */
+  readonly wasFirst?: true
   /** When the node gets its next turn. With `First` it is not set aside, and with `None` it waits for another resume. */
   readonly turn: 'First' | 'Last' | 'None'
 }

@@ -9,8 +9,8 @@ import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
 import type { Suspicion } from '../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { after } from '../nodes/state/lifetimes.ts'
-import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
-import { failuresOf, withFailures, withNextTurns } from './failures.ts'
+import { hasFailed, isRebootOverdue, mayStillRun } from './command-stage.ts'
+import { failuresOf, withFailures, withFirstFailure, withNextTurns } from './failures.ts'
 import { afterPart } from './lifetimes.ts'
 import { currentBootId, isChosen, isRecreated, isSubjectOf, nodesByName, suspectsOfRun } from './node-changes.ts'
 import {
@@ -31,6 +31,8 @@ export interface Resumption {
   readonly options: Partial<RunOptions>
   readonly retry: readonly string[]
   readonly assumeDone: readonly string[]
+  /** True if the line that began the run continues it, without `--resume`. Such a run may choose its nodes again. */
+  readonly isNextNight?: boolean
 }
 
 const withoutVerdicts = ({
@@ -105,7 +107,10 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
     .filter(({ metadata }) => asked.assumeDone.includes(metadata.name))
     .map((node) => [node.metadata.name, assumedEmpty(node, now)] as const)
   const next = {
-    ...withFailures(afterPart(record), failuresOf(record)),
+    ...withFailures(
+      afterPart(record),
+      failuresOf(asked.isNextNight ? withFirstFailure({ ...record, options }, present) : record),
+    ),
     options,
     commands: new Map([...commands, ...switchedOff]),
     resumes,
@@ -121,8 +126,6 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
 const needsAnotherTurn = (stored: CommandRecord, node: Node | undefined, { retirement }: RunOptions): boolean =>
   !isFinished(stored) ||
   (node !== undefined && (retirement?.hasCommand === true || (!node.spec?.unschedulable && hasReadyCondition(node))))
-
-const hasFailed = (command: CommandRecord): boolean => !mayStillRun(command) && !hasSucceeded(command)
 
 /**
  * Returns the gaps (outages of workloads) of the run's operations that have ended. The gaps of an operation that was

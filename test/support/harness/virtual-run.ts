@@ -43,7 +43,7 @@ export interface VirtualRun {
   readonly onlyIf?: (node: string) => number
   readonly selector?: NodeSelector | undefined
   readonly windows?: MaintainRequest['windows']
-  readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type' | 'isHeartbeat'>[]
+  readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type' | 'isHeartbeat' | 'events'>[]
   /** Gets each request to a receiver, and returns its HTTP status. */
   readonly post?: (receiver: string, body: Stored) => number
   /** The run is cancelled as soon as this returns true. */

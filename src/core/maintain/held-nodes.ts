@@ -1,0 +1,24 @@
+/** Says why a chosen node of `kobe node maintain` does not get its command, where the run's record decides that. */
+
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../base/memoize.ts'
+import type { CommandFacts } from '../nodes/provider-facts.ts'
+import { failureOf, isSkipped, type RunRecord } from './record.ts'
+
+export function whySetAside(record: RunRecord, name: string): CommandFacts['leftOut'] {
+  if (isSkipped(record, name)) return { reason: NodeReason.SkippedByName, message: 'it is named with --skip' }
+  const failure = failureOf(record, name)
+  return failure?.turn === 'None' ? { reason: NodeReason.SetAside, message: failure.why } : undefined
+}
+
+const failedFirstNodes = memoize((record: RunRecord): string[] =>
+  Object.keys(record.failures ?? {}).filter((name) => failureOf(record, name)?.wasFirst),
+)
+
+/** A command that has failed on two first nodes is probably at fault itself, so it reaches no third one. */
+export function whyHeldBack(record: RunRecord, name: string): CommandFacts['leftOut'] {
+  const failed = failedFirstNodes(record)
+  if (failed.length < 2 || failed.includes(name)) return undefined
+  const message = `the command has failed on the first nodes ${failed.join(' and ')}, so it has to succeed on one of them first`
+  return { reason: NodeReason.CommandFailed, message }
+}
