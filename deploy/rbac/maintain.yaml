@@ -1,5 +1,5 @@
 # The account of `kobe node maintain` and `kobe node retire`, for a CronJob or a pipeline. The three roles named kobe-maintain also let a
-# person run `kobe node status`, `freeze` and `cancel`: add your team's group to the subjects of their bindings.
+# person run `kobe node status`, `history`, `freeze` and `cancel`: add your team's group to the subjects of their bindings.
 apiVersion: v1
 kind: Namespace
 metadata: {name: kobe-maintain}
@@ -36,13 +36,14 @@ metadata: {name: kobe-maintain}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kobe-maintain}
 subjects: [{kind: ServiceAccount, name: kobe-maintain, namespace: kobe-maintain}]
 ---
-# The record and the lock of a run.
+# The record and the lock of a run, and the history of all runs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: kobe-maintain, namespace: kube-system}
 rules:
   - {apiGroups: ["", coordination.k8s.io], resources: [configmaps, leases], verbs: [create]}
   - {apiGroups: ["", coordination.k8s.io], resources: [configmaps, leases], resourceNames: [kobe-maintain], verbs: [get, update, delete]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [kobe-maintain-history], verbs: [get, update]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -58,7 +58,7 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
 
   'e2e/cli/{maintain,retire}': [RUNS],
   'proofs/explore/{set-aside,safeguards-set-aside}': [RUNS, 'src/core/nodes/*/{max-failed,set-aside}.ts'],
-  'e2e/{cli/{maintain*,retire,screens},docs/runbook,nodes/{bad-patch,team,unsteady}}': [
+  'e2e/{cli/{maintain*,retire,screens},docs/runbook,nodes/{bad-patch,changes,team,unsteady}}': [
     RUNS,
     'src/{providers/command,cli/commands/node/retire,wording}/**',
   ],

@@ -1,24 +1,27 @@
 /** Implements `--abort` of `kobe node maintain` and `kobe node retire`, which gives up an unfinished run. */
 
-import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import type { Node } from '../api/builtin/node.ts'
 import { deletePlaceholders } from '../controllers/node-operation/placeholders.ts'
+import { accountOf } from '../core/maintain/account.ts'
 import { nodesWithSameCommand } from '../core/maintain/changed-command.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../core/maintain/command-stage.ts'
 import { invalid } from '../core/maintain/maintain-request.ts'
 import { describeDownAgain, nodesDownAgain, suspectsOfRun } from '../core/maintain/node-changes.ts'
+import { withPart } from '../core/maintain/parts.ts'
 import type { RunEnd } from '../core/maintain/plan-run-end.ts'
+import { planReceipts } from '../core/maintain/receipts.ts'
 import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../core/maintain/record.ts'
 import { nodesToGiveBack } from '../core/maintain/retirement-checks.ts'
 import { withoutTimesAhead } from '../core/maintain/stored-times.ts'
 import { watchedBy } from '../core/maintain/unsettled-change.ts'
 import { sameStatus } from '../core/status-equality.ts'
 import type { KubeClient } from '../kube/client/client.ts'
-import { deleteExact } from '../kube/delete-exact.ts'
 import { leaderClient } from '../kube/election/leader-client.ts'
 import { type CordonedNode, cordonedNodes } from './cordoned-nodes.ts'
-import { findBrokenNodes, hasTraces, listNodes, releaseNodes, suspectNodes } from './node-marks.ts'
-import type { StoredRun } from './run-store.ts'
+import { keepHistory } from './history-store.ts'
+import { findBrokenNodes, hasTraces, leaveReceipts, listNodes, releaseNodes, suspectNodes } from './node-marks.ts'
+import { newPart } from './require-rights.ts'
+import { removeRecord, type StoredRun } from './run-store.ts'
 import { type Session, unreleasedError, withRetries } from './session.ts'
 
 /**
@@ -111,19 +114,29 @@ function refuseOtherSelectors({ request }: Session, record: RunRecord | undefine
     throw invalid('the unfinished run has other selectors', 'finish that run first, or give it up with --abort alone')
 }
 
+/** A run that waits for another change has released its nodes already, and their marks are now those of that change. */
 async function removeRun(
   session: Session,
   client: KubeClient,
   stored: StoredRun | undefined,
   { record, givesBack, broken }: Pick<RunEnd, 'record' | 'givesBack'> & Pick<Leftovers, 'broken'>,
 ): Promise<void> {
-  const end = { record, isFinal: true, givesBack, now: session.cluster.clock.now() }
-  if (record && broken) await suspectNodes(client, record, broken, end.now)
-  const unreleased = await releaseNodes(client, await listNodes(client), end)
-  if (unreleased.length > 0) throw unreleasedError(session, unreleased)
-  const room = record && roomOf(record.options)
-  if (room !== undefined) await deletePlaceholders(client, room)
-  if (stored !== undefined) await deleteExact(client, CONFIG_MAPS, stored.object.metadata, stored.object.metadata.uid)
+  const now = session.cluster.clock.now()
+  if (record && broken) await suspectNodes(client, record, broken, now)
+  if (record !== undefined) {
+    const nodes = await listNodes(client)
+    const account = accountOf(record, { nodes, now })
+    await leaveReceipts(client, planReceipts(record, account.nodes, nodes, now))
+    const ended = withPart(record, await newPart(session))
+    await keepHistory(session, ended, account, 'Aborted')
+  }
+  if (!stored?.isWaiting) {
+    const unreleased = await releaseNodes(client, await listNodes(client), { record, isFinal: true, givesBack, now })
+    if (unreleased.length > 0) throw unreleasedError(session, unreleased)
+    const room = record && roomOf(record.options)
+    if (room !== undefined) await deletePlaceholders(client, room)
+  }
+  if (stored !== undefined) await removeRecord(client, record?.id, session.lock.identity)
 }
 
 export interface Abort {

@@ -2,11 +2,12 @@
 
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../api/v1alpha1/node-operation.ts'
+import type { Account } from '../core/maintain/account.ts'
 import type { RunError } from '../core/maintain/maintain-request.ts'
 import type { NodeChanges } from '../core/maintain/node-changes.ts'
 import type { CommandOutcome, RunRecord } from '../core/maintain/record.ts'
 import type { CommandValues, Surroundings } from '../core/maintain/targets.ts'
-import type { Progress } from '../core/maintain/verdict.ts'
+import type { Verdict } from '../core/maintain/verdict.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Note } from '../core/plan.ts'
 import type { Timeline } from '../core/timeline/timeline.ts'
@@ -75,7 +76,12 @@ export interface RunResult extends NodeChanges {
   readonly resumable: boolean
 }
 
-export interface Ending extends Progress {
+export interface Ending {
+  /** It is undefined if the run could not clean up. */
+  readonly account: Account | undefined
+  readonly verdict: Verdict
+  /** How many nodes this process has finished. */
+  readonly finished: number
   readonly record: RunRecord
   readonly operation: NodeOperation | undefined
   readonly timeline: Timeline | undefined

@@ -2,9 +2,11 @@
 
 import type { Node } from '../api/builtin/node.ts'
 import { hasReadyCondition } from '../api/node-facts.ts'
+import { namesOf } from '../api/node-outcomes.ts'
 import { idleFacts } from '../controllers/cluster/members.ts'
 import { nodeSaysDoNotDisrupt } from '../core/drain/do-not-disrupt.ts'
 import { failuresOf, withFailures } from '../core/maintain/failures.ts'
+import { withLeftCordons } from '../core/maintain/left-cordon.ts'
 import { plannedNodes, retakenNodes, startedAnew, stuckNodes } from '../core/maintain/next-night.ts'
 import { isSuspectOfRun, nodesByName } from '../core/maintain/node-changes.ts'
 import { hasHadChange } from '../core/maintain/receipts.ts'
@@ -106,12 +108,15 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
   const { unneeded = [], unanswered = [] } = (await ask?.(asked)) ?? {}
   const dropped = new Set(unneeded.map(({ node }) => node))
   const chosen = selected.filter((name) => !dropped.has(name))
-  store.record = withFailures({ ...record, nodes: chosen }, [
+  const taken = new Set(plannedNodes(plan).filter((name) => !recent.has(name) && !dropped.has(name)))
+  const inheriting = withLeftCordons(record, nodes, taken.difference(new Set(namesOf(unanswered))))
+  store.record = withFailures({ ...inheriting, nodes: chosen }, [
     ...failuresOf(record).filter(([name]) => chosen.includes(name)),
     ...unanswered.map(({ node, why }): [string, Failure] => [node, { why, turn: 'None' }]),
   ])
   return {
-    plan: recent.size + dropped.size + unanswered.length > 0 ? await runner.plan(signal) : plan,
+    plan:
+      inheriting !== record || recent.size + dropped.size + unanswered.length > 0 ? await runner.plan(signal) : plan,
     skipped: unneeded,
   }
 }

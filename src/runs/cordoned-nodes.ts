@@ -3,7 +3,8 @@
 import type { Node } from '../api/builtin/node.ts'
 import { asTyped } from '../base/shell-quoted.ts'
 import { idleFacts } from '../controllers/cluster/members.ts'
-import { describeOutcome, hasSucceeded, mayStillRun } from '../core/maintain/command-stage.ts'
+import { describeUnfinished, isLeftCordoned } from '../core/maintain/account.ts'
+import { leftCordonOf } from '../core/maintain/left-cordon.ts'
 import type { MaintainRequest } from '../core/maintain/maintain-request.ts'
 import { isSuspectOfRun } from '../core/maintain/node-changes.ts'
 import { staysCordoned } from '../core/maintain/plan-run-end.ts'
@@ -28,12 +29,7 @@ export function cordonedNodes(
   request: MaintainRequest,
 ): CordonedNode[] {
   return nodes
-    .filter(
-      (node) =>
-        staysCordoned(node, record) ||
-        isSuspectOfRun(node) ||
-        (node.spec?.unschedulable && !record?.options.retirement && record?.commands.has(node.metadata.name)),
-    )
+    .filter((node) => isLeftCordoned(node, record))
     .map((node) => ({
       node: node.metadata.name,
       why: whyCordoned(node, record, request),
@@ -54,10 +50,14 @@ function whyCordoned(node: Node, record: RunRecord | undefined, request: Maintai
   const command = record?.commands.get(name)
   if (isSuspectOfRun(node) && !staysCordoned(node, record))
     return record?.options.retirement ? 'moved pods have failed on it' : 'its command has probably broken it'
+  const change = leftCordonOf(node)
+  if (change !== undefined)
+    return `the change ${change} has not succeeded on it, and its next success there lifts the cordon`
   if (command === undefined) return 'there is no record of its command'
   if (isFinished(command) && isRetired(node)) return 'it is done, but `kobe node retire` has retired it'
   if (isFinished(command))
     return `it is done, but Kobe removes only its own cordons, so no pod has tried it yet; use \`kubectl uncordon ${name}${clusterWords(request)}\``
-  if (hasSucceeded(command)) return `${describeOutcome(command)}, but the run has not seen it come back healthy`
-  return describeOutcome(command) + (mayStillRun(command) ? '; its work may still be going on' : '')
+  return describeUnfinished(command)
 }
+
+export const describeCordoned = ({ node, why }: CordonedNode): string => `${node} stays cordoned: ${why}`

@@ -1,6 +1,9 @@
-/** Finds out whether a request starts a run or continues the one that the cluster has. */
+/** Finds out whether a request starts a run, continues the one that the cluster has, or goes ahead of that one. */
 
+import { withFinishedNodes } from '../core/maintain/command-stage.ts'
+import { goesAhead, isOfChange, requireOneOfBoth, requireSettled } from '../core/maintain/going-ahead.ts'
 import type { MaintainRequest } from '../core/maintain/maintain-request.ts'
+import { suspectsOfRun } from '../core/maintain/node-changes.ts'
 import {
   asScheduledResume,
   isRepeatable,
@@ -8,8 +11,11 @@ import {
   refuseOtherChange,
   refuseOtherCommand,
 } from '../core/maintain/prepare.ts'
+import { changeOf, type RunRecord } from '../core/maintain/record.ts'
+import { withoutTimesAhead } from '../core/maintain/stored-times.ts'
+import { findBrokenNodes, listNodes } from './node-marks.ts'
 import { observePresence } from './run-lock.ts'
-import { readRun, type StoredRun } from './run-store.ts'
+import { type Found, readRun, type StoredRun } from './run-store.ts'
 import { refuseFrozen, refuseLiveRun, type Session, takeLock } from './session.ts'
 
 /** Refuses the request if another run is alive, or if runs are frozen. A request that may change the unfinished run takes the lock. */
@@ -22,18 +28,44 @@ async function requireFreeCluster(session: Session, changesRun: boolean): Promis
   if (request.mode !== 'abort') refuseFrozen((presence ?? lock).requests)
 }
 
+/** Returns the run that the request means. While a schedule waits for another change, the request has to name one of them. */
+function runMeant(request: MaintainRequest, stored: StoredRun | undefined): StoredRun | undefined {
+  const { record, waiting } = stored ?? {}
+  if (record && waiting?.record) requireOneOfBoth(request, record, waiting.record)
+  if (request.mode === 'abort' && request.options.change && isOfChange(request, waiting?.record)) return waiting
+  if (stored?.record && request.mode !== 'start' && request.options.change) refuseOtherChange(request, stored)
+  return stored
+}
+
+async function goAhead(
+  { request, cluster, caller }: Session,
+  stored: StoredRun,
+  unsettled: RunRecord,
+): Promise<StoredRun> {
+  const nodes = await listNodes(cluster.client)
+  const now = cluster.clock.now()
+  const record = withFinishedNodes(withoutTimesAhead(unsettled, now), nodes)
+  const broken = await findBrokenNodes(cluster.client, record, nodes, now)
+  requireSettled(request, record, nodes, [...new Set([...suspectsOfRun(nodes), ...broken])])
+  caller.say('Info', `Going ahead of the unfinished run of ${changeOf(record.options)}, which keeps its progress.`)
+  return { ...stored, record }
+}
+
 /** Reads the unfinished run, under the lock if the request may change it, and decides whether the request continues it. */
-export async function findRun(session: Session): Promise<[MaintainRequest, StoredRun | undefined]> {
+export async function findRun(session: Session): Promise<Found & { readonly request: MaintainRequest }> {
   const { request, cluster, caller } = session
-  const mayResume = request.mode === 'start' && isRepeatable(request) && (await readRun(cluster.client)) !== undefined
+  const mayResume =
+    request.mode === 'start' && isRepeatable(request) && (await readRun(cluster.client, [])) !== undefined
   await requireFreeCluster(session, (request.mode !== 'start' || mayResume) && !request.isDryRun)
-  const stored = await readRun(cluster.client)
-  refuseOtherCommand(request, stored)
-  if (stored && request.mode === 'resume' && request.options.change) refuseOtherChange(request, stored)
-  if (!mayResume || stored === undefined) return [request, stored]
-  const resumed = asScheduledResume(request, stored)
+  const present = await readRun(cluster.client)
+  refuseOtherCommand(request, present)
+  const stored = runMeant(request, present)
+  if (!mayResume || stored === undefined) return { request, stored }
+  if (stored.record && stored.waiting === undefined && goesAhead(request, stored.record))
+    return { request, overtaken: await goAhead(session, stored, stored.record) }
+  const [resumed, continued] = asScheduledResume(request, stored)
   caller.say('Info', `Continuing the run that began at ${stored.record?.startedAt}.`)
   const warning = otherProgramWarning(request, stored)
   if (warning !== undefined) caller.say('Warning', `warning: ${warning}`)
-  return resumed
+  return { request: resumed, stored: continued }
 }

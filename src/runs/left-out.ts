@@ -1,18 +1,18 @@
 /** Judges the nodes that a run goes on without: which of them the user has accepted, and which a `--skip` would get past. */
 
 import type { Node } from '../api/builtin/node.ts'
-import { byCause } from '../api/causes.ts'
 import { hasReadyCondition, isControlNode } from '../api/node-facts.ts'
+import { describeCauses, MAX_NAMED_NODES, namesOf } from '../api/node-outcomes.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { plural } from '../base/plural.ts'
 import { someOf } from '../base/some-of.ts'
-import { nodeSaysDoNotDisrupt } from '../core/drain/do-not-disrupt.ts'
+import { type Account, leftNodes } from '../core/maintain/account.ts'
 import { failedTurns } from '../core/maintain/failures.ts'
 import { invalid, RunError } from '../core/maintain/maintain-request.ts'
 import { nodesByName, nodesDownAgain } from '../core/maintain/node-changes.ts'
-import { isFinished, isSkipped, type RunRecord } from '../core/maintain/record.ts'
+import { isRepeatable } from '../core/maintain/prepare.ts'
+import { isSkipped } from '../core/maintain/record.ts'
 import { RUNS_KOBE } from '../core/maintain/targets.ts'
-import { type LeftOutNode, MAX_NAMED } from '../core/maintain/verdict.ts'
 import type { Ended, Run } from './follow-run.ts'
 import type { StoredRun } from './run-store.ts'
 import type { Session } from './session.ts'
@@ -37,43 +37,24 @@ export function requireWorkersToSkip(
   }
 }
 
-/** Returns the nodes that an unfinished run has yet to finish. */
-export const waitingNodes = (record: RunRecord | undefined): LeftOutNode[] =>
-  record?.nodes
-    ?.filter((name) => !isFinished(record.commands.get(name)) && !isSkipped(record, name))
-    .map((name) => ({ name, message: 'it is not done' })) ?? []
-
-/** Returns those of the nodes that the user has not excluded. */
-export function openNodes(
-  { request }: Session,
-  leftOut: readonly LeftOutNode[],
-  nodes: readonly Node[],
-): LeftOutNode[] {
-  const byName = nodesByName(nodes)
-  return leftOut.filter(
-    ({ name, reason }) =>
-      reason !== NodeReason.SkippedByName &&
-      !(request.isScheduled && nodeSaysDoNotDisrupt(byName.get(name)?.metadata.annotations)),
-  )
-}
-
 /**
- * Returns the error for these open nodes, if there are any. A schedule may run in the cluster, and then on another node each
- * time, so its own node is only named.
+ * Returns the error for the nodes that the account has left, if there are any. A schedule may run in the cluster, and
+ * then on another node each time, so its own node is only named.
  */
-export function leftOutError({ caller, request }: Session, open: readonly LeftOutNode[]): RunError | undefined {
-  const names = open.map(({ name }) => name)
-  if (names.length === 0) return undefined
-  if (request.isScheduled && open.every(({ message }) => message === RUNS_KOBE)) {
-    caller.say('Info', `Only ${someOf(names)} is left, because Kobe is running on it.`)
+export function leftOutError({ caller, request }: Session, account: Account): RunError | undefined {
+  const left = leftNodes(account)
+  if (left.length === 0) return undefined
+  if (request.isScheduled && left.every(({ why }) => why === RUNS_KOBE)) {
+    caller.say('Info', `Only ${someOf(namesOf(left))} is left, because Kobe is running on it.`)
     return undefined
   }
+  const again = isRepeatable(request) ? 'repeat your command line' : 'start a new run that names them with --node'
   return new RunError(
     'Failed',
-    `${plural(names.length, 'node was', 'nodes were')} left out: ${someOf(names, MAX_NAMED)}`,
+    `${plural(left.length, 'node was', 'nodes were')} left out: ${someOf(namesOf(left), MAX_NAMED_NODES)}`,
     {
-      why: byCause(open.slice(0, MAX_NAMED)).join('; '),
-      fix: 'remove the cause, and start a new run that names them with --node',
+      why: describeCauses(left.slice(0, MAX_NAMED_NODES)).join('. ') || undefined,
+      fix: `remove the cause, and ${again}`,
       isUnfinished: true,
     },
   )

@@ -12,8 +12,10 @@ import { idleFacts } from '../controllers/cluster/members.ts'
 import { markOwnerOf, RUN_MARKS } from '../controllers/cluster/node-mark.ts'
 import { trimNode } from '../controllers/cluster/trim.ts'
 import { changeOf, isRefusal, type NodeChange, patchNode } from '../controllers/cluster/write-node.ts'
+import { takeOverCordon } from '../core/maintain/left-cordon.ts'
 import { isSuspectOfRun } from '../core/maintain/node-changes.ts'
-import { planRetiredMark, planRunEnd, type RunEnd } from '../core/maintain/plan-run-end.ts'
+import { planLeftCordon, planRetiredMark, planRunEnd, type RunEnd } from '../core/maintain/plan-run-end.ts'
+import type { Receipt } from '../core/maintain/receipts.ts'
 import type { RunRecord } from '../core/maintain/record.ts'
 import { isRetired } from '../core/maintain/retired-nodes.ts'
 import { accusedNodes, isClosedByRun, watchedBy } from '../core/maintain/unsettled-change.ts'
@@ -100,6 +102,30 @@ export async function reopenNodes(client: KubeClient, names: readonly string[]):
 }
 
 /**
+ * Takes over the cordons that an earlier run of the same change has left, or this run when another change went ahead of it.
+ * @throws KubeError if a node cannot be patched
+ */
+export async function takeOverCordons(client: KubeClient, record: RunRecord, nodes: readonly Node[]): Promise<void> {
+  for (const node of nodes) {
+    const { name, uid } = node.metadata
+    const annotations = takeOverCordon(record, node)
+    if (annotations === undefined) continue
+    await ignoreNotFound(client.patch(NODES, { name }, { type: 'merge', body: { metadata: { uid, annotations } } }))
+  }
+}
+
+/**
+ * Writes the receipts that `planReceipts` has planned.
+ * @throws KubeError if a write fails, unless the cluster refuses it
+ */
+export async function leaveReceipts(client: KubeClient, planned: readonly [Node, Receipt[]][]): Promise<void> {
+  for (const [node, receipts] of planned)
+    await patch(client, node, { annotations: { [Annotation.receipts]: JSON.stringify(receipts) } }).catch((error) => {
+      if (!isRefusal(error)) throw error
+    })
+}
+
+/**
  * Returns the names of the nodes that the run would probably have found suspect if it had gone on.
  * @throws KubeError if the pods of a node cannot be listed
  */
@@ -153,7 +179,11 @@ export async function releaseNodes(client: KubeClient, nodes: readonly Node[], e
   const isAlone = !isOperatorAtWork(nodes, end.now)
   for (const node of nodes) {
     const writes = planRunEnd({ node, facts: idleFacts(node), isOwner: markedUntil(node, 'run') > 0, isAlone }, end)
-    const changes = [...writes.map((one) => changeOf(RUN_MARKS, one, end.now)), planRetiredMark(node, end) ?? []].flat()
+    const changes = [
+      ...writes.map((one) => changeOf(RUN_MARKS, one, end.now)),
+      planRetiredMark(node, end) ?? [],
+      planLeftCordon(node, end) ?? [],
+    ].flat()
     if (changes.length === 0) continue
     await patch(client, node, mergeChanges(changes)).catch((error: unknown) => {
       if (!isRefusal(error)) throw error

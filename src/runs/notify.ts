@@ -1,27 +1,26 @@
 /** Tells the receivers of a run how it has ended, or why it was refused. */
 
-import { hash, randomUUID } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { NAMESPACES } from '../api/builtin/core.ts'
-import { formatTimestamp } from '../api/timestamp.ts'
-import { ConditionType } from '../api/v1alpha1/conditions.ts'
-import { withNodeOperationDefaults } from '../api/v1alpha1/defaults.ts'
-import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { asTyped } from '../base/shell-quoted.ts'
+import { changeOfRequest } from '../core/maintain/going-ahead.ts'
 import type { MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { RUN_OBJECT } from '../core/maintain/record.ts'
-import { type Progress, type Verdict, verdictOf } from '../core/maintain/verdict.ts'
-import { hasEnded, reasonOf } from '../core/nodes/state/operation.ts'
+import type { Verdict } from '../core/maintain/verdict.ts'
+import { reportOf } from '../core/notifications/transitions.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { Caller, Ending, RunCluster } from './caller.ts'
-import { type FailedReceiver, RunNotifier } from './run-notifier.ts'
+import { updateLease } from './run-lock.ts'
+import { type FailedReceiver, type LastEvent, RunNotifier } from './run-notifier.ts'
 import type { Session } from './session.ts'
 
 /**
  * Returns an ID of the cluster that is the same from every machine, so that a colleague's resume resolves the alert of
  * a failed run. The server's address is only the fallback, because it is the same in the pods of many clusters.
  */
-async function clusterId({ client, server }: RunCluster): Promise<string> {
+export async function clusterId({ client, server }: Pick<RunCluster, 'client' | 'server'>): Promise<string> {
   const list = await client
     .list(NAMESPACES, { fieldSelector: `metadata.name=${RUN_OBJECT.namespace}` })
     .catch((error: unknown) => {
@@ -31,7 +30,11 @@ async function clusterId({ client, server }: RunCluster): Promise<string> {
 }
 
 /** A pod has the same context in every cluster, so its messages need something else to tell clusters apart. */
-const nameOf = ({ context }: RunCluster, uid: string): string => (context === 'in-cluster' ? uid.slice(0, 8) : context)
+export const clusterNameOf = (
+  { clusterName }: MaintainRequest,
+  { context }: Pick<RunCluster, 'context'>,
+  uid: string,
+): string => clusterName ?? (context === 'in-cluster' ? uid.slice(0, 8) : context)
 
 export async function createNotifier(
   request: MaintainRequest,
@@ -42,7 +45,7 @@ export async function createNotifier(
   const uid = receivers.length === 0 ? '' : await clusterId(cluster)
   return new RunNotifier({
     receivers,
-    cluster: { namespace: RUN_OBJECT.namespace, name: request.clusterName ?? nameOf(cluster, uid), uid },
+    cluster: { namespace: RUN_OBJECT.namespace, name: clusterNameOf(request, cluster, uid), uid },
     reason: request.options.reason,
     change: request.options.change,
     type: request.verb === 'retire' ? 'Retirement' : 'Maintenance',
@@ -52,56 +55,48 @@ export async function createNotifier(
   })
 }
 
-const PHASES = {
-  Succeeded: 'Succeeded',
-  Unfinished: 'Succeeded',
-  Cancelled: 'Cancelled',
-  Blocked: 'Failed',
-  Failed: 'Failed',
-  Refused: 'Failed',
-} as const
-
-function unstartedOperation({ verb }: MaintainRequest): NodeOperation {
-  const spec = { type: 'Rollout', clusterRef: { name: RUN_OBJECT.name } } as const
-  return { ...withNodeOperationDefaults({ metadata: {}, spec }), metadata: { name: verb, uid: randomUUID() } }
+/** Stores whether the run's change is blocked, and returns true if it was until now. */
+async function endsBlock({ request, cluster, caller }: Session, { verdict, finished }: End): Promise<boolean> {
+  const isBlocked = verdict.event === 'Blocked'
+  if (!isBlocked && verdict.event !== 'Succeeded' && finished === 0) return false
+  const change = changeOfRequest(request).toLowerCase()
+  let wasBlocked = false
+  await updateLease(cluster.client, (holder, { blocked = [], ...requests }) => {
+    wasBlocked = blocked.includes(change)
+    const others = blocked.filter((one) => one !== change)
+    const next = isBlocked ? [...others, change].slice(-MAX_BLOCKED_CHANGES) : others
+    return isBlocked === wasBlocked ? undefined : { holder, requests: { ...requests, blocked: next } }
+  }).catch((error: unknown) => {
+    if (!isKubeError(error)) throw error
+    caller.say('Warning', `warning: the event Unblocked may be lost: ${error.message}`)
+  })
+  return wasBlocked && !isBlocked
 }
 
-/** Returns the operation as if it had ended with the run. It may have been cut short, or never have started. */
-function endedAs(
-  operation: NodeOperation,
-  { event }: Verdict,
-  error: RunError | undefined,
-  now: number,
-): NodeOperation {
-  const time = formatTimestamp(now)
-  const isOver = hasEnded(operation)
-  const message = (isOver ? operation.status?.message : error?.message) ?? 'no node is due'
-  const ofRun = { Succeeded: NodeReason.Healthy, Refused: NodeReason.PreflightFailed }[event as string]
-  const reason = (isOver && reasonOf(operation)) || ofRun || NodeReason.Cancelled
-  const conditions = [
-    { type: ConditionType.Ready, status: 'False' as const, reason, message, lastTransitionTime: time },
-  ]
-  return { ...operation, status: { ...operation.status, phase: PHASES[event], finishedAt: time, message, conditions } }
-}
+const MAX_BLOCKED_CHANGES = 20
+
+type End = Pick<Ending, 'verdict' | 'finished' | 'error'> & Partial<Pick<Ending, 'operation' | 'record'>>
 
 /**
  * Sends the last event of a run, and warns of the receivers that have missed an event. It returns the error with which the
  * run ends. A night that its window ends after some progress has none, because the next night goes on.
  */
 export async function notifyOfEnd(
-  { caller, request, cluster, notifier, endsWithWindow }: Session,
-  end: Progress & Pick<Ending, 'error'> & Partial<Pick<Ending, 'operation'>>,
-): Promise<{ undelivered: FailedReceiver[]; error: RunError | undefined }> {
-  const { operation, error } = end
-  const ownCause = operation?.status?.phase === 'Succeeded' ? undefined : operation?.status?.message
-  const verdict = verdictOf({ ...end, isScheduled: request.isScheduled, ownCause })
-  const ended = endedAs(operation ?? unstartedOperation(request), verdict, error, cluster.clock.now())
+  session: Session,
+  end: End,
+): Promise<{ undelivered: FailedReceiver[]; error: RunError | undefined; verdict: Verdict }> {
+  const { caller, request, cluster, notifier, endsWithWindow } = session
+  const { operation, verdict, error, record } = end
+  if (operation) notifier.observe(operation)
+  const { gaps } = reportOf('', cluster.clock.now(), operation?.status)
+  const last: LastEvent[] = [omitUndefined({ ...verdict, gaps, remedy: error?.advice.fix })]
+  if (notifier.hasReceivers && (await endsBlock(session, end)))
+    last.unshift({ event: 'Unblocked', reason: NodeReason.Healthy, message: 'its work goes on' })
   const isIdle = operation === undefined && verdict.event === 'Succeeded'
-  const last = { ...verdict, remedy: error?.advice.fix }
-  const undelivered = await notifier.finish(ended, last, { isIdle, signal: caller.kill })
+  const undelivered = await notifier.finish(last, { run: record?.id ?? request.verb, isIdle, signal: caller.kill })
   for (const { receiver, why } of undelivered)
     caller.say('Warning', `warning: ${receiver} has missed notifications: ${why}`)
-  if (!endsWithWindow || verdict.event !== 'Unfinished' || error === undefined) return { undelivered, error }
+  if (!endsWithWindow || verdict.event !== 'Unfinished' || error === undefined) return { undelivered, error, verdict }
   caller.say('Info', `The window has closed. To go on, ${error.advice.fix}.`)
-  return { undelivered, error: undefined }
+  return { undelivered, error: undefined, verdict }
 }

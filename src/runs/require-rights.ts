@@ -1,10 +1,13 @@
 /** Asks the cluster who the user is and, before a run changes anything, whether they may do all that it needs. */
 
+import { formatTimestamp } from '../api/timestamp.ts'
 import type { MakeRoom } from '../api/v1alpha1/make-room.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { plural } from '../base/plural.ts'
 import { describeRefusal, tryPlaceholder } from '../controllers/node-operation/placeholders.ts'
 import type { Right } from '../core/doctor/rights.ts'
 import { RunError, refusal } from '../core/maintain/maintain-request.ts'
+import type { RunPart } from '../core/maintain/record.ts'
 import { describeRight, roomRights } from '../core/maintain/rights.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { deniedRights } from '../operator/doctor/examination.ts'
@@ -44,4 +47,15 @@ export async function askUser(
     })
   const user = (answer as { status?: { userInfo?: { username?: string } } } | undefined)?.status?.userInfo?.username
   return user ?? `the user of context ${context}`
+}
+
+/** Returns the part of the run that this process is about to begin. */
+export async function newPart({ cluster, caller, request }: Session): Promise<RunPart> {
+  return omitUndefined<RunPart>({
+    startedAt: formatTimestamp(cluster.clock.now()),
+    user: await askUser(cluster, caller.cancel),
+    host: caller.host,
+    reason: request.options.reason,
+    overrides: request.overrideWords.length > 0 ? request.overrideWords : undefined,
+  })
 }

@@ -109,7 +109,8 @@ export class RunLock {
     const former = record && record.data?.['writer'] !== this.identity ? this.#former : undefined
     await updateLease(this.#client, (holder, requests) => {
       if (holder !== this.identity) return undefined
-      return former ? { ...former, requests } : { holder: '', requests: { freezes: requests.freezes } }
+      const { cancel: _spent, ...lasting } = requests
+      return former ? { ...former, requests } : { holder: '', requests: lasting }
     })
   }
 
@@ -150,7 +151,7 @@ interface LeaseContent {
 
 /**
  * Writes what `change` returns to the Lease, and asks it again after a conflict. The Lease exists only while it has a
- * holder or a freeze. Nothing is written if `change` returns undefined.
+ * holder, a freeze or a blocked change. Nothing is written if `change` returns undefined.
  * @throws KubeError if a request fails
  */
 export async function updateLease(
@@ -174,7 +175,7 @@ async function writeLease(
   lease: CoordinationLease | undefined,
   { holder, renewTime, requests }: LeaseContent,
 ): Promise<void> {
-  const isNeeded = holder !== '' || requests.freezes.length > 0
+  const isNeeded = holder !== '' || requests.freezes.length > 0 || !!requests.blocked?.length
   const annotations = { ...lease?.metadata.annotations, [Annotation.runRequests]: JSON.stringify(requests) }
   const spec = { ...lease?.spec, holderIdentity: holder, ...(renewTime && { renewTime }) }
   if (lease === undefined) {

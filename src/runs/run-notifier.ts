@@ -3,14 +3,15 @@
  * stores no address or key, and its receivers end with its process.
  */
 
+import { randomUUID } from 'node:crypto'
+import { formatTimestamp } from '../api/timestamp.ts'
 import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
-import type { Receiver } from '../api/v1alpha1/notifications.ts'
+import { NOTIFICATION_EVENTS, type Receiver } from '../api/v1alpha1/notifications.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Endpoint, type SendDeps, sendNotification } from '../controllers/notifications/send.ts'
-import type { Verdict } from '../core/maintain/verdict.ts'
 import type { ClusterRef } from '../core/notifications/payloads.ts'
 import { type Attempt, type Outbox, planOutbox, type Send } from '../core/notifications/plan-outbox.ts'
-import type { Notification } from '../core/notifications/transitions.ts'
+import type { Notification, OperationRef } from '../core/notifications/transitions.ts'
 import { environmentProxy } from '../net/request.ts'
 
 export interface RunReceiver extends Receiver {
@@ -36,7 +37,8 @@ interface NotifierOptions extends Pick<SendDeps, 'clock' | 'request'> {
   readonly unfreeze: string
 }
 
-type LastEvent = Verdict & { readonly remedy: string | undefined }
+/** The events with which a run ends. They replace the last event of its operation. */
+export type LastEvent = Omit<Notification, 'id' | 'time' | 'operation'>
 
 /** How long the end of a run waits for a receiver that fails. */
 const MAX_RETRY_MS = 60_000
@@ -48,47 +50,60 @@ export class RunNotifier {
   readonly #failures = new Map<string, string>()
   #outbox: Outbox = { seen: [], pending: [] }
   #operation: NodeOperation | undefined
-  #last: LastEvent | undefined
   #receivers: readonly RunReceiver[]
 
   constructor(options: NotifierOptions) {
     this.#options = options
-    this.#receivers = options.receivers.map((one) => (one.isHeartbeat ? { ...one, events: ['Succeeded'] } : one))
+    // A webhook of a run gets `Blocked` as an urgent event, and so has to get its end too.
+    const eventsOf = ({ type, isHeartbeat }: RunReceiver): Pick<Receiver, 'events'> =>
+      isHeartbeat ? { events: ['Succeeded'] } : type === 'webhook' ? { events: [...NOTIFICATION_EVENTS] } : {}
+    this.#receivers = options.receivers.map((one) => ({ ...one, ...eventsOf(one) }))
+  }
+
+  get hasReceivers(): boolean {
+    return this.#receivers.length > 0
   }
 
   /** Queues the events since the last call, and starts the deliveries that are due. It never waits for a receiver. */
   observe(operation: NodeOperation): void {
-    const { clock } = this.#options
-    const receivers = this.#receivers
-    if (receivers.length === 0) return
     this.#operation = operation
-    const observed = { receivers, operations: [operation], outbox: this.#outbox, attempts: this.#attempts }
-    const { actions, status } = planOutbox({ ...observed, amend: (one) => this.#asOfRun(one) }, clock.now())
+    if (this.hasReceivers) this.#advance()
+  }
+
+  #advance(added: readonly Notification[] = []): void {
+    const operations = this.#operation ? [this.#operation] : []
+    const observed = { receivers: this.#receivers, operations, outbox: this.#outbox, attempts: this.#attempts }
+    const amend = (found: readonly Notification[]) => [...found.flatMap((one) => this.#asOfRun(one)), ...added]
+    const { actions, status } = planOutbox({ ...observed, amend }, this.#options.clock.now())
     this.#outbox = status ?? this.#outbox
     for (const [name, { result }] of this.#attempts) if (result !== undefined) this.#attempts.delete(name)
     for (const send of actions) this.#deliver(send)
   }
 
   /**
-   * Sends the last event, and returns the receivers that have missed any. A run that had nothing to do `isIdle`. It only
-   * calls heartbeats and resolves alerts, because a message on each such night would drown the others.
+   * Sends the last events, and returns the receivers that have missed any. A run that had nothing to do `isIdle`. It only
+   * calls heartbeats and ends alerts, because a message on each such night would drown the others.
    */
   async finish(
-    operation: NodeOperation,
-    last: LastEvent,
-    { isIdle, signal }: { isIdle: boolean; signal: AbortSignal },
+    last: readonly LastEvent[],
+    { run, isIdle, signal }: { run: string; isIdle: boolean; signal: AbortSignal },
   ): Promise<FailedReceiver[]> {
     const { clock } = this.#options
     const deadline = clock.now() + MAX_RETRY_MS
-    this.#last = last
-    if (isIdle) this.#receivers = this.#receivers.filter(({ type, isHeartbeat }) => isHeartbeat || type === 'pagerDuty')
+    const operation = this.#withPurpose({ name: run, uid: this.#operation?.metadata.uid ?? randomUUID() })
+    if (isIdle)
+      this.#receivers = this.#receivers.map((one) =>
+        one.isHeartbeat || one.type === 'pagerDuty' ? one : { ...one, events: ['Unblocked'] },
+      )
     this.#outbox = { ...this.#outbox, pending: this.#outbox.pending.map((one) => ({ ...one, failures: 0, dueAt: 0 })) }
+    const time = formatTimestamp(clock.now())
+    this.#advance(last.map((one) => ({ ...one, id: `${operation.uid}-${one.event}`, time, operation })))
     for (;;) {
-      this.observe(operation)
       while (this.#sending.size > 0) await Promise.all(this.#sending)
       const dueAt = Math.min(...this.#outbox.pending.flatMap((one) => (one.lastError ? one.dueAt : [])))
       if (dueAt > deadline || signal.aborted) break
       await clock.after(dueAt - clock.now(), signal)
+      this.#advance()
     }
     const stuck = this.#outbox.pending.flatMap(({ receiver, lastError }) =>
       lastError ? [[receiver, lastError] as const] : [],
@@ -111,22 +126,21 @@ export class RunNotifier {
         this.#sending.delete(sending)
         this.#attempts.set(receiver.name, { id, result })
         if (result.state === 'rejected') this.#failures.set(receiver.name, result.error)
-        if (this.#operation !== undefined) this.observe(this.#operation)
+        this.#advance()
       },
     )
     this.#sending.add(sending)
   }
 
+  #withPurpose({ name, uid }: Pick<OperationRef, 'name' | 'uid'>): OperationRef {
+    const { type, reason, change } = this.#options
+    return omitUndefined({ name, uid, type, reason, change })
+  }
+
   /** The operator's remedies name commands that need a Kobe server, and the operation's end is not the run's. */
-  #asOfRun({ operation, remedy, ...notification }: Notification): Notification {
-    const { type, reason, change, unfreeze } = this.#options
-    const { event } = notification
-    const isLast = !['Started', 'Frozen', 'Resumed'].includes(event)
-    return omitUndefined<Notification>({
-      ...notification,
-      operation: operation && omitUndefined({ ...operation, type, reason, change }),
-      remedy: event === 'Frozen' ? remedy && `run \`${unfreeze}\`` : undefined,
-      ...(isLast && this.#last),
-    })
+  #asOfRun({ operation, remedy, ...notification }: Notification): Notification[] {
+    if (operation === undefined || !['Started', 'Frozen', 'Resumed'].includes(notification.event)) return []
+    const own = notification.event === 'Frozen' && remedy && { remedy: `run \`${this.#options.unfreeze}\`` }
+    return [{ ...notification, operation: this.#withPurpose(operation), ...own }]
   }
 }

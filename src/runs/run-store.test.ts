@@ -16,7 +16,7 @@ test('the first write waits for a lock that has lapsed during a pause of the pro
   const [client, clock] = [createMemoryKube(), new PausedClock()]
   const lock = new RunLock(client, 'one', clock)
   await lock.acquire(new AbortController().signal, () => undefined)
-  const store = new RunStore(client, lock, { options: {}, commands: new Map() } as unknown as RunRecord, undefined)
+  const store = new RunStore(client, lock, { options: {}, commands: new Map() } as unknown as RunRecord)
   clock.pausedMs = 11_000
   expect(lock.isHeld).toBe(false)
   await Promise.all([store.save(), clock.advance(2_000)])

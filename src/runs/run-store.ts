@@ -2,7 +2,9 @@
 
 import { hash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
+import type { Node } from '../api/builtin/node.ts'
 import { createKeyedQueue } from '../base/keyed-queue.ts'
+import { parseJson } from '../base/parse-json.ts'
 import type { FoundRun } from '../core/maintain/prepare.ts'
 import { type CommandRecord, RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
 import { fromStored, rememberedEntry, type StoredRecord, toStored } from '../core/maintain/stored-record.ts'
@@ -28,29 +30,78 @@ function keyOf({ onNodes, failures, options: { skip, retirement } }: StoredRecor
   return retirement ? KEYS.retirement : KEYS.maintenance
 }
 
+/** The key under which a scheduled run waits for another change. Its value is that run's `data` as JSON. */
+const WAITING = 'waiting.v1.json'
+
+type Data = Readonly<Record<string, string>>
+
 export interface StoredRun extends FoundRun {
   readonly object: ConfigMap
   /** The entries of `record.commands` that came from the nodes. */
   readonly remembered: ReadonlyMap<string, CommandRecord>
+  /** The scheduled run that this one has gone ahead of. */
+  readonly waiting?: StoredRun | undefined
+  readonly isWaiting?: true
 }
 
-export async function readRun(client: KubeClient): Promise<StoredRun | undefined> {
-  const object = await getIfPresent(client, CONFIG_MAPS, RUN_OBJECT)
-  if (object === undefined) return undefined
-  const { sha256, writer = UNKNOWN_WRITER, ...records } = object.data ?? {}
-  const text = records[KEYS.current] ?? records[KEYS.maintenance] ?? records[KEYS.retirement] ?? ''
-  const stored: StoredRecord | undefined = sha256 === hash('sha256', text) ? JSON.parse(text) : undefined
-  const nodes = stored?.onNodes ? await listNodes(client) : []
-  const remembered = nodes.flatMap((node) => {
+export interface Found {
+  /** The unfinished run that the request continues or gives up. */
+  readonly stored?: StoredRun | undefined
+  /** The scheduled run that the request is about to go ahead of. */
+  readonly overtaken?: StoredRun | undefined
+}
+
+function dataOf(record: RunRecord, remembered: StoredRun['remembered'], writer: string): Data {
+  const stored = toStored(record, remembered)
+  const text = JSON.stringify(stored)
+  return { [keyOf(stored)]: text, sha256: hash('sha256', text), writer }
+}
+
+function recordIn(data: Data): StoredRecord | undefined {
+  const text = data[KEYS.current] ?? data[KEYS.maintenance] ?? data[KEYS.retirement] ?? ''
+  return data['sha256'] === hash('sha256', text) ? JSON.parse(text) : undefined
+}
+
+const waitingIn = ({ data }: ConfigMap): Data | undefined =>
+  (parseJson(data?.[WAITING] ?? '') ?? undefined) as Data | undefined
+
+function runIn(object: ConfigMap, data: Data, nodes: readonly Node[]): StoredRun {
+  const stored = recordIn(data)
+  const remembered = (stored?.onNodes ? nodes : []).flatMap((node) => {
     const entry = stored && rememberedEntry(stored, node)
     return entry ? [[node.metadata.name, entry] as const] : []
   })
   return {
     object,
-    writer,
+    writer: data['writer'] ?? UNKNOWN_WRITER,
     record: stored && fromStored(withChosenNodeTimeout(stored), nodes),
     remembered: new Map(remembered),
   }
+}
+
+/** Reads the unfinished run. It lists the nodes if they have a part of its record, unless the caller has done so. */
+export async function readRun(client: KubeClient, listed?: readonly Node[]): Promise<StoredRun | undefined> {
+  const object = await getIfPresent(client, CONFIG_MAPS, RUN_OBJECT)
+  if (object === undefined) return undefined
+  const [data, waiting] = [object.data ?? {}, waitingIn(object)]
+  const nodes = listed ?? (waiting || recordIn(data)?.onNodes ? await listNodes(client) : [])
+  return { ...runIn(object, data, nodes), waiting: waiting && { ...runIn(object, waiting, nodes), isWaiting: true } }
+}
+
+/**
+ * Removes the record of a run, whose `id` is undefined if it cannot be read. A run that has waited for it takes its
+ * place. That run gets `writer`, so that its former process, if it was only suspended, finds itself taken over.
+ * @throws KubeError if a request fails
+ */
+export async function removeRecord(client: KubeClient, id: string | undefined, writer: string): Promise<void> {
+  const object = await getIfPresent(client, CONFIG_MAPS, RUN_OBJECT)
+  if (object === undefined) return
+  const { metadata, data: { [WAITING]: _waiting, ...own } = {} } = object
+  const waiting = waitingIn(object)
+  if (recordIn(own)?.id !== id) {
+    if (waiting && recordIn(waiting)?.id === id) await client.replace(CONFIG_MAPS, { metadata, data: own })
+  } else if (waiting) await client.replace(CONFIG_MAPS, { metadata, data: { ...waiting, writer } })
+  else await deleteExact(client, CONFIG_MAPS, RUN_OBJECT, metadata.uid)
 }
 
 export class RunStore {
@@ -62,14 +113,19 @@ export class RunStore {
   readonly #lock: RunLock
   #object: ConfigMap | undefined
   #saved: RunRecord | undefined
+  #isRemoved = false
+  readonly #waiting: string | undefined
   readonly #writes = createKeyedQueue()
 
-  constructor(client: KubeClient, lock: RunLock, record: RunRecord, stored: StoredRun | undefined) {
+  constructor(client: KubeClient, lock: RunLock, record: RunRecord, { stored, overtaken }: Found = {}) {
     this.record = record
     this.remembered = new Map(stored?.remembered)
     this.#client = client
     this.#lock = lock
-    this.#object = stored?.object
+    this.#object = (stored ?? overtaken)?.object
+    this.#waiting = overtaken?.record
+      ? JSON.stringify(dataOf(overtaken.record, overtaken.remembered, overtaken.writer))
+      : stored?.object.data?.[WAITING]
     lock.confirm = () => this.#reread()
   }
 
@@ -88,7 +144,9 @@ export class RunStore {
 
   async remove(): Promise<void> {
     this.#requireLock()
-    if (this.#object !== undefined) await deleteExact(this.#client, CONFIG_MAPS, RUN_OBJECT, this.#object.metadata.uid)
+    // A late write would otherwise replace the run that has waited for this one.
+    this.#isRemoved = true
+    await this.#writes.run(RUN_OBJECT.name, () => removeRecord(this.#client, this.record.id, this.#lock.identity))
   }
 
   #requireLock(): void {
@@ -102,10 +160,11 @@ export class RunStore {
     if (isFirst) await this.#lock.renewIfLapsed()
     this.#requireLock()
     const { record } = this
-    if (record === this.#saved) return
-    const stored = toStored(record, this.remembered)
-    const text = JSON.stringify(stored)
-    const data = { [keyOf(stored)]: text, sha256: hash('sha256', text), writer: this.#lock.identity }
+    if (record === this.#saved || this.#isRemoved) return
+    const data = {
+      ...dataOf(record, this.remembered, this.#lock.identity),
+      ...(this.#waiting && { [WAITING]: this.#waiting }),
+    }
     try {
       this.#object = await (this.#object === undefined
         ? this.#client.create(CONFIG_MAPS, { metadata: RUN_OBJECT, data })
@@ -121,7 +180,7 @@ export class RunStore {
   }
 
   async #reread(): Promise<void> {
-    if (this.#saved === undefined) return
+    if (this.#saved === undefined || this.#isRemoved) return
     const object = await getIfPresent(this.#client, CONFIG_MAPS, RUN_OBJECT)
     const writer = object?.data?.['writer'] ?? UNKNOWN_WRITER
     if (writer === this.#lock.identity) this.#object = object

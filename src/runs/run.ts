@@ -7,26 +7,22 @@ import { scryptSync } from 'node:crypto'
 import { addAbortListener } from 'node:events'
 import type { Node } from '../api/builtin/node.ts'
 import { parseDuration } from '../api/duration.ts'
-import { hasReadyCondition } from '../api/node-facts.ts'
-import { formatTimestamp } from '../api/timestamp.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../base/error-message.ts'
-import { omitUndefined } from '../base/omit-undefined.ts'
-import { outdatedNodes } from '../core/maintain/changed-command.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/complete-plan.ts'
 import { refuseEarlierSuspects } from '../core/maintain/earlier-suspects.ts'
-import { type MaintainRequest, RunError, refusal } from '../core/maintain/maintain-request.ts'
-import { blockedNodes, plannedNodes } from '../core/maintain/next-night.ts'
-import { nodesByName } from '../core/maintain/node-changes.ts'
+import { aheadOf } from '../core/maintain/going-ahead.ts'
+import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
+import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/next-night.ts'
 import { withPart } from '../core/maintain/parts.ts'
 import type { Circumstances } from '../core/maintain/prepare.ts'
-import { newIdentity, newRecord, recordToResume, refuseUnfinished } from '../core/maintain/prepare.ts'
-import type { RunPart } from '../core/maintain/record.ts'
+import { newIdentity, newRecord, recordToResume } from '../core/maintain/prepare.ts'
+import type { RunRecord } from '../core/maintain/record.ts'
 import { isFinished, roomOf } from '../core/maintain/record.ts'
 import { withChangedRetried } from '../core/maintain/repair.ts'
 import { RUN_RIGHTS } from '../core/maintain/rights.ts'
 import { untouchableNodes, valuesOf } from '../core/maintain/targets.ts'
-import type { LeftOutNode } from '../core/maintain/verdict.ts'
+import type { Verdict } from '../core/maintain/verdict.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import { isLoginError, LOG_IN } from '../kube/client/connection.ts'
 import { isKubeError } from '../kube/errors.ts'
@@ -35,20 +31,22 @@ import { type Abort, abortRun } from './abort.ts'
 import { askOnlyIf, requirePlaysFor } from './ask-nodes.ts'
 import type { Caller, Ending, RunCluster } from './caller.ts'
 import { type Choice, chooseNodes } from './choose-nodes.ts'
+import { claim, requireAccepted } from './claim.ts'
+import { endRefused, endWithoutOperation } from './end-early.ts'
 import { endRun } from './end-run.ts'
 import { findRun } from './find-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
-import { leftOutError, openNodes, requireWorkersToSkip, waitingNodes } from './left-out.ts'
-import { hasTraces, listNodes, reopenNodes } from './node-marks.ts'
+import { requireWorkersToSkip } from './left-out.ts'
+import { hasTraces, listNodes } from './node-marks.ts'
 import { createNotifier, notifyOfEnd } from './notify.ts'
 import { OperationRunner } from './operation-runner.ts'
-import { askUser, GRANT_RIGHTS, requirePlaceholders, requireRights } from './require-rights.ts'
+import { GRANT_RIGHTS, newPart, requirePlaceholders, requireRights } from './require-rights.ts'
 import { RunChecks } from './run-checks.ts'
 import { RunLock } from './run-lock.ts'
 import type { FailedReceiver } from './run-notifier.ts'
-import { RunStore, readRun, type StoredRun } from './run-store.ts'
-import { endOfWork, refuseFrozen, type Session, takeLock } from './session.ts'
+import { type Found, RunStore } from './run-store.ts'
+import { endOfWork, type Session } from './session.ts'
 
 /** What has become of a request. It has neither `abort` nor `ending` if no node was touched. */
 export interface Outcome {
@@ -59,6 +57,8 @@ export interface Outcome {
   /** Set if a dry run has found that the run would be refused. */
   readonly refusesPlan?: boolean
   readonly error?: RunError | undefined
+  /** It is absent after a dry run, an abort and a refusal. */
+  readonly verdict?: Verdict
 }
 
 /** @throws KubeError if a request fails before the run has begun, and whatever a callback throws. */
@@ -67,18 +67,16 @@ export async function performRun(request: MaintainRequest, cluster: RunCluster, 
   // A cancellation closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   const closer = addAbortListener(caller.cancel, () => lock.wasAcquired || cluster.client.close())
   const session = { request, cluster, caller, lock, notifier: await createNotifier(request, cluster, caller) }
-  let left: LeftOutNode[] = []
   try {
     await requireRights(session, RUN_RIGHTS)
     const end = endOfWork(session)
-    const [resolved, stored] = await findRun(session)
-    left = waitingNodes(stored?.record)
-    if (request.mode === 'abort') return { abort: await abortRun(session, stored) }
-    return await planAndRun({ ...session, ...end, request: withChangedRetried(resolved, stored?.record) }, stored)
+    const { request: resolved, ...found } = await findRun(session)
+    if (request.mode === 'abort') return { abort: await abortRun(session, found.stored) }
+    return await planAndRun({ ...session, ...end, request: withChangedRetried(resolved, found.stored?.record) }, found)
   } catch (error) {
     if (!lock.wasAcquired) caller.cancel.throwIfAborted()
     const refused = refusalOf(cluster, error)
-    if (refused) await notifyOfEnd(session, { error: refused, finished: [], left })
+    if (refused) await endRefused(session, refused)
     if (error instanceof RunError) return { error }
     throw error
   } finally {
@@ -125,31 +123,36 @@ async function startRunner(
   return runner
 }
 
-async function planAndRun(session: Session, stored: StoredRun | undefined): Promise<Outcome> {
+function recordOf(session: Session, { stored, overtaken }: Found, nodes: readonly Node[]): RunRecord {
+  const { request } = session
+  const circumstances = circumstancesOf(session, nodes)
+  if (request.mode !== 'start') return recordToResume(request, stored, circumstances)
+  const record = newRecord(request, stored, circumstances)
+  return overtaken?.record ? aheadOf(record, overtaken.record, nodes, circumstances.now) : record
+}
+
+async function planAndRun(session: Session, found: Found): Promise<Outcome> {
   const { caller, request, cluster, lock } = session
+  const { stored } = found
   const nodes = await listNodes(cluster.client)
   requireWorkersToSkip(session, stored, nodes)
-  const record = (request.mode === 'start' ? newRecord : recordToResume)(
-    request,
-    stored,
-    circumstancesOf(session, nodes),
-  )
+  const record = recordOf(session, found, nodes)
   await requirePlaceholders(session, roomOf(record.options))
-  const store = new RunStore(cluster.client, lock, record, stored)
+  const store = new RunStore(cluster.client, lock, record, found)
   const checks = new RunChecks(session, record.options)
   const log = caller.virtual?.log ?? troubleLog(session)
   const runner = await startRunner({ ...session, store, checks, log }, nodes)
   try {
-    const chosen = await makePlan({ ...session, runner, store }, nodes)
+    const chosen = await makePlan({ ...session, ...found, runner, store }, nodes)
     const { skipped } = chosen
     const plan = withLateReboots(chosen.plan, record.options.reboots ? undefined : stored, nodes)
     await caller.showPlan({ plan: await planToShow(request, plan, checks), skipped }, store.record, runner.cluster)
     if (needsHealthyService(request, chosen)) await checks.requireHealthyService()
     if (request.isDryRun) return { refusesPlan: plan.refused !== undefined }
     requireAccepted(plan)
-    if (hasNothingToStart(request, plan)) return await endWithoutOperation(session, plan, nodes)
-    store.record = withPart(store.record, await newPart(session))
-    await claim({ ...session, store, checks }, plan, nodes)
+    store.record = withBlockedNodes(withPart(store.record, await newPart(session)), plan)
+    if (hasNothingToStart(request, plan)) return await endWithoutOperation(session, store.record, chosen, nodes)
+    await claim({ ...session, ...found, store, checks }, plan, nodes)
     const finishedBefore = new Set(store.record.nodes?.filter((name) => isFinished(store.record.commands.get(name))))
     const run = {
       ...session,
@@ -170,17 +173,6 @@ async function planAndRun(session: Session, stored: StoredRun | undefined): Prom
   }
 }
 
-/** Returns the part of the run that this process is about to begin. */
-async function newPart({ cluster, caller, request }: Session): Promise<RunPart> {
-  return omitUndefined<RunPart>({
-    startedAt: formatTimestamp(cluster.clock.now()),
-    user: await askUser(cluster, caller.cancel),
-    host: caller.host,
-    reason: request.options.reason,
-    overrides: request.overrideWords.length > 0 ? request.overrideWords : undefined,
-  })
-}
-
 /**
  * Returns true if the `--healthy-if` checks must pass before the run begins. A resume skips that, because it may have
  * to repair the very node that makes a check fail.
@@ -194,7 +186,7 @@ async function planToShow(request: MaintainRequest, plan: RolloutPlan, checks: R
 }
 
 /** Chooses the nodes, and returns the plan with the refusals and notes of the command line. */
-async function makePlan(run: Session & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
+async function makePlan(run: Session & Found & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
   const { caller, request, runner, store } = run
   const { onlyIf, isNextNight } = request
   const choice = await chooseNodes({
@@ -214,6 +206,7 @@ async function makePlan(run: Session & Pick<Run, 'runner' | 'store'>, nodes: rea
     record: store.record,
     nodes,
     traced: nodes.filter(hasTraces),
+    overtaken: run.overtaken?.record,
   })
   const planned = new Set(plannedNodes(plan))
   if (plan.refused === undefined)
@@ -224,50 +217,6 @@ async function makePlan(run: Session & Pick<Run, 'runner' | 'store'>, nodes: rea
   return { ...choice, plan }
 }
 
-function requireAccepted({ refused }: RolloutPlan): void {
-  if (refused !== undefined)
-    throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
-}
-
 /** A run that cannot empty its only node is stored all the same, so that it can be resumed with --assume-done. */
 const hasNothingToStart = ({ mode }: MaintainRequest, { totalNodes, leftOut }: RolloutPlan): boolean =>
   mode === 'start' && totalNodes === 0 && !leftOut.some(({ reason }) => reason === NodeReason.NodeNotEmpty)
-
-function endWithoutOperation(session: Session, { leftOut }: RolloutPlan, nodes: readonly Node[]): Promise<Outcome> {
-  const left = openNodes(
-    session,
-    leftOut.map(({ node, ...why }) => ({ name: node, ...why })),
-    nodes,
-  )
-  return notifyOfEnd(session, { error: leftOutError(session, left), finished: [], left })
-}
-
-/** Asks the user for confirmation, takes the cluster's lock, and stores the run's record. */
-async function claim(
-  session: Session & Pick<Run, 'store' | 'checks'>,
-  plan: RolloutPlan,
-  nodes: readonly Node[],
-): Promise<void> {
-  const { caller, request, cluster, store, checks } = session
-  const isNew = request.mode === 'start'
-  await caller.confirm({ plan })
-  if (isNew) {
-    // The per-node checks are tried on one Ready node, since a node that is down could not pass them. They may start a
-    // pod, so this happens only after the user has confirmed.
-    const byName = nodesByName(nodes)
-    await checks.requireWorkingNodeChecks(
-      plannedNodes(plan)
-        .flatMap((name) => byName.get(name) ?? [])
-        .find(hasReadyCondition),
-    )
-    await takeLock(session)
-    refuseUnfinished(await readRun(cluster.client))
-  }
-  // The plan is checked again with fresh nodes, because a Kobe operator may have begun its own operation while the user was being asked.
-  const fresh = await listNodes(cluster.client)
-  requireAccepted(completePlan({ plan, request, record: store.record, nodes: fresh, traced: fresh.filter(hasTraces) }))
-  caller.cancel.throwIfAborted()
-  refuseFrozen(session.lock.requests)
-  await store.save()
-  await reopenNodes(cluster.client, [...request.retry, ...outdatedNodes(store.record)])
-}

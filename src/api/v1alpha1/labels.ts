@@ -122,6 +122,8 @@ export const Annotation = {
   runRequests: `${GROUP}/run-requests`,
   /** A JSON value that a Node keeps from its last turn in `kobe node maintain`: when, for how long, by whom, why, and how it ended. */
   lastMaintenance: `${GROUP}/last-maintenance`,
+  /** On a Node that a run has left cordoned: the change whose next success lifts that cordon. */
+  cordonedFor: `${GROUP}/cordoned-for`,
   /** A JSON list on a Node, with the last turn and the last success of each change of `kobe node maintain`. */
   receipts: `${GROUP}/change-receipts`,
   /**

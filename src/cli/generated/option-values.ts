@@ -171,6 +171,7 @@ export interface OptionValues {
   readonly settleEveryNode?: boolean
   readonly settleTime?: string
   readonly simulateNodes?: string
+  readonly since?: string
   readonly size?: string
   readonly skip?: readonly string[]
   readonly skipCheck?: readonly string[]

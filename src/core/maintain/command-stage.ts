@@ -15,7 +15,7 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CommandFacts, ListedMachine } from '../nodes/provider-facts.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { whyHeldBack, whySetAside } from './held-nodes.ts'
+import { whyHeldBack, whySetAside, withEarlierFailure } from './held-nodes.ts'
 import { currentBootId, hasStrayReboot, idOf, isChosen, isNamesake, isRecreated, RECREATED } from './node-changes.ts'
 import {
   type CommandRecord,
@@ -72,6 +72,7 @@ export function describeOutcome({ outcome, startedAt, unknown, failure }: Comman
     TimedOut: 'its command was ended at --command-timeout',
     Interrupted: 'its command was ended by a signal',
     Assumed: 'its command is assumed to be done',
+    Inherited: 'an earlier run has left it cordoned, because its command had not succeeded',
   }[outcome]
 }
 
@@ -176,7 +177,7 @@ export function stageOf(record: RunRecord, node: Node, circumstances: Circumstan
   const { name } = node.metadata
   const stage = ownStage(record, node, circumstances, now)
   const failure = failureOf(record, name)
-  if (failure === undefined && !isSkipped(record, name)) return stage
+  if (failure === undefined && !isSkipped(record, name)) return withEarlierFailure(record, node, stage)
   const command = omitUndefined<CommandFacts>({
     ...stage.command,
     leftOut: whySetAside(record, name) ?? stage.command.leftOut,

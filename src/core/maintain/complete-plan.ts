@@ -10,7 +10,7 @@ import { lateRebootOf } from '../nodes/state/command.ts'
 import { named } from '../nodes/state/problem.ts'
 import { note } from '../nodes/state/step.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
-import { usualTurn } from './last-turn.ts'
+import { lastTurnOf, usualTurn } from './last-turn.ts'
 import type { MaintainRequest } from './maintain-request.ts'
 import { plannedNodes } from './next-night.ts'
 import { describeDownAgain, hasRebootedSinceFinished, isChosen, nodesDownAgain } from './node-changes.ts'
@@ -25,6 +25,8 @@ interface Planned {
   readonly nodes: readonly Node[]
   /** The nodes that have taints or annotations of a rollout. */
   readonly traced: readonly Node[]
+  /** The scheduled run that this one is about to go ahead of. Its traces are removed first. */
+  readonly overtaken?: RunRecord | undefined
 }
 
 const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
@@ -53,7 +55,7 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
     if (!nodes.every(isControlNode) || selection.groups?.includes('control')) return undefined
     return { reason: NodeReason.SelectorRefused, message: 'the cluster has only control nodes: add --group control' }
   },
-  function otherOperation({ record, traced: all }) {
+  function otherOperation({ record: own, overtaken: record = own, traced: all }) {
     // A node's taints and annotations belong to this run if the run has a command record for it. A resumed retirement
     // also owns every node that it has chosen, because it handles emptied nodes again if the resume adds a command.
     const isOwn = (name: string): boolean =>
@@ -100,7 +102,10 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
  * reboots, so if no run was watching at the time, the user learns of them only here.
  */
 export function withLateReboots(plan: RolloutPlan, stored: FoundRun | undefined, nodes: readonly Node[]): RolloutPlan {
-  const rebooted = nodes.filter((node) => stored?.record && hasRebootedSinceFinished(stored.record, node))
+  // Another change may have rebooted the node since.
+  const isLate = (node: Node, record: RunRecord): boolean =>
+    hasRebootedSinceFinished(record, node) && (lastTurnOf(node)?.run ?? record.id) === record.id
+  const rebooted = nodes.filter((node) => stored?.record && isLate(node, stored.record))
   if (rebooted.length === 0 || stored?.record?.options.retirement) return plan
   const { reason, message } = lateRebootOf(rebooted.map(({ metadata }) => metadata.name))
   return { ...plan, notes: [...plan.notes, note(reason, message, 'Warning')] }

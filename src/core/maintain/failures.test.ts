@@ -13,7 +13,7 @@ import {
 } from '../../../test/support/fixtures/run-records.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
-import { nodesNeedingALook, roomForFailures, withNextTurns, withVerdicts, withWithdrawnSuccesses } from './failures.ts'
+import { roomForFailures, withNextTurns, withVerdicts, withWithdrawnSuccesses } from './failures.ts'
 import { nodesByName } from './node-changes.ts'
 import type { Failure } from './record.ts'
 
@@ -98,13 +98,4 @@ describe('a finished node that has stopped the operation', () => {
     const record = runOf({ ...stopped, ...run })
     expect(withWithdrawnSuccesses(record)).toBe(record)
   })
-})
-
-test.each<[string, RunInput, string[]]>([
-  ['a failed turn', { operation: STOPPED_BY_A }, ['it went down']],
-  ['a node that is set aside', { failures: { a: NONE } }, ['it broke']],
-  ['no node that goes first', { failures: { a: failure('First') } }, []],
-  ['a skipped node, once', { operation: STOPPED_BY_A, options: { skip: ['a'] } }, ['it is named with --skip']],
-])('a person has to look at %s', (_name, run, causes) => {
-  expect(nodesNeedingALook(runOf(run))).toEqual(causes.map((why) => ({ node: 'a', why })))
 })

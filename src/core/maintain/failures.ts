@@ -143,9 +143,3 @@ export function withWithdrawnSuccesses(record: RunRecord): RunRecord {
   }
   return next
 }
-
-/** Returns the nodes that keep the run from finishing until a person has looked at them. */
-export function nodesNeedingALook(record: RunRecord): { node: string; why: string }[] {
-  const all = [...failedTurns(record), ...setAsideNodes(record)]
-  return [...new Map(all.map((one) => [one.node, one])).values()]
-}

@@ -1,5 +1,7 @@
 /** Says why a chosen node of `kobe node maintain` does not get its command, where the run's record decides that. */
 
+import type { Node } from '../../api/builtin/node.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { CommandFacts } from '../nodes/provider-facts.ts'
@@ -21,4 +23,16 @@ export function whyHeldBack(record: RunRecord, name: string): CommandFacts['left
   if (failed.length < 2 || failed.includes(name)) return undefined
   const message = `the command has failed on the first nodes ${failed.join(' and ')}, so it has to succeed on one of them first`
   return { reason: NodeReason.CommandFailed, message }
+}
+
+/** Sets a node aside that has failed in the schedule which this run has gone ahead of. It goes last, and not at all while it is down. */
+export function withEarlierFailure<Stage extends { readonly command: CommandFacts }>(
+  { failedBefore, commands }: RunRecord,
+  node: Node,
+  stage: Stage,
+): Stage {
+  const { name } = node.metadata
+  if (!failedBefore?.includes(name) || commands.has(name)) return stage
+  const leftOut = { reason: NodeReason.NodeUnreachable, message: 'it has failed in the scheduled run, and is down' }
+  return { ...stage, command: { ...stage.command, isSetAside: true, ...(!hasReadyCondition(node) && { leftOut }) } }
 }

@@ -1,6 +1,7 @@
 /** Reads and plans the annotation in which a node remembers its last turn in `kobe node maintain`. */
 
 import type { Node } from '../../api/builtin/node.ts'
+import { NODE_OUTCOMES, type NodeOutcome } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
@@ -15,8 +16,6 @@ import { isNamesake, isSuspectOfRun } from './node-changes.ts'
 import { type CommandRecord, changeOf, isFinished, type RunRecord, wayOfRun } from './record.ts'
 import { isAhead } from './stored-times.ts'
 
-const OUTCOMES = ['Succeeded', 'Failed', 'Suspect'] as const
-
 export interface LastTurn {
   /** When the turn ended. */
   readonly time: string
@@ -27,7 +26,7 @@ export interface LastTurn {
   readonly change?: string
   readonly user: string
   readonly reason?: string
-  readonly outcome: (typeof OUTCOMES)[number]
+  readonly outcome: 'Succeeded' | 'Failed' | 'Suspect'
   /** Why the turn has failed, or why the node is suspect. */
   readonly cause?: string
   /** When a turn succeeded last. A suspect node has none, and nor has one whose success this run has withdrawn, so that it counts as overdue. */
@@ -35,6 +34,9 @@ export interface LastTurn {
   /** The run's entry for a finished node. It is kept here so that the run's record does not grow. */
   readonly command?: CommandRecord
 }
+
+/** A turn as a receipt has it, with any of the account's outcomes. */
+export type AnyTurn = Omit<LastTurn, 'outcome'> & { readonly outcome: NodeOutcome }
 
 /** A kubelet may write the annotations of its own Node, so nothing about their shape is taken for granted. */
 export function isTurn({
@@ -46,9 +48,9 @@ export function isTurn({
   cause = '',
   succeededAt = '',
   outcome,
-}: LastTurn): boolean {
+}: AnyTurn): boolean {
   const texts = [time, run, user, reason, cause, succeededAt]
-  return texts.every((one) => typeof one === 'string') && Number.isFinite(seconds) && OUTCOMES.includes(outcome)
+  return texts.every((one) => typeof one === 'string') && Number.isFinite(seconds) && NODE_OUTCOMES.includes(outcome)
 }
 
 const parsed = memoize(({ metadata }: Node): { readonly turn?: LastTurn } => {
@@ -59,14 +61,17 @@ const parsed = memoize(({ metadata }: Node): { readonly turn?: LastTurn } => {
 export const lastTurnOf = (node: Node): LastTurn | undefined => parsed(node).turn
 
 /** Returns when a turn succeeded last. A time that is ahead is no success, or the node would not be due until that time. */
-export const lastSuccessOf = (turn: LastTurn | undefined, now: number): string | undefined =>
+export const lastSuccessOf = (turn: AnyTurn | undefined, now: number): string | undefined =>
   isAhead(turn?.succeededAt, now) ? undefined : turn?.succeededAt
 
 /** Returns the last success once `turn` has followed `before`. A failure erases it only if it is that of the same run. */
-export function successAfter(before: LastTurn | undefined, { outcome, time, run }: LastTurn): string | undefined {
-  const isWithdrawn = before?.run === run && before.outcome === 'Succeeded'
-  const earlier = isWithdrawn ? undefined : lastSuccessOf(before, momentOf(time, 0))
-  return { Succeeded: time, Failed: earlier, Suspect: undefined }[outcome]
+export function successAfter(before: AnyTurn | undefined, { outcome, time, run }: AnyTurn): string | undefined {
+  const isSuccess = (word: NodeOutcome): boolean => word === 'Succeeded' || word === 'Assumed'
+  if (isSuccess(outcome)) return time
+  const isWithdrawn = before?.run === run && isSuccess(before.outcome)
+  return isWithdrawn || outcome === 'Suspect' || outcome === 'Outdated'
+    ? undefined
+    : lastSuccessOf(before, momentOf(time, 0))
 }
 
 /** Returns the median time of a node in the latest run that has finished any, which a few pauses do not change. */

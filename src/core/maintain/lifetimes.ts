@@ -13,10 +13,10 @@ type Lifetime = 'Part' | 'Run' | 'Schedule'
 const lasting = lastingIn<RunRecord>()
 
 const LIFETIMES = {
-  ...lasting('Part', 'boots', 'acknowledged'),
+  ...lasting('Part', 'boots', 'acknowledged', 'blocked'),
   ...lasting('Run', 'id', 'startedAt', 'options', 'nodes', 'outdated', 'retaken', 'seen', 'seenAtStart'),
   ...lasting('Run', 'packedTimeline', 'earlierGaps', 'parts', 'provenParts'),
-  ...lasting('Schedule', 'selection', 'commands', 'failures', 'systems'),
+  ...lasting('Schedule', 'selection', 'commands', 'failures', 'failedBefore', 'systems'),
   ...lasting('Schedule', 'cluster', 'operation', 'lastBatch', 'resumes'),
 } satisfies Record<keyof RunRecord, Lifetime>
 

@@ -46,6 +46,8 @@ interface Advice {
   readonly quotesOutput?: true
   /** Set if a freeze or a working run causes the refusal, so that nobody needs to be paged. */
   readonly isIntended?: true
+  /** Set if the run only has to wait for another change, which somebody has left unfinished. */
+  readonly isBlocked?: true
   /** What to do. It has no word of the user's commands, and so may be sent and written to a report. */
   readonly fix?: string | undefined
   /** Set if `fix` says how to continue, repeat or give up the run. */

@@ -3,8 +3,10 @@
  * keeps the run unfinished, and must not keep the other nodes from their next patch.
  */
 
+import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { RolloutPlan } from '../nodes/state/cluster-insight.ts'
+import { truncate } from '../nodes/state/step-view.ts'
 import { failuresOf, withFailures } from './failures.ts'
 import { afterRun } from './lifetimes.ts'
 import { type CommandRecord, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
@@ -17,6 +19,19 @@ export const blockedNodes = ({ batches }: RolloutPlan): string[] =>
   batches.flatMap(({ nodes, waitsFor }) =>
     nodes.flatMap(({ name, findings }) => (waitsFor.length > 0 || findings.some(({ blocks }) => blocks) ? name : [])),
   )
+
+/** Returns the record with the drains that the plan expects to fail. The whole record is written often, so their number is limited. */
+export function withBlockedNodes(record: RunRecord, { batches }: RolloutPlan): RunRecord {
+  const blocked = batches
+    .flatMap(({ nodes }) => nodes)
+    .flatMap(({ name, findings }) =>
+      findings
+        .filter(({ blocks }) => blocks)
+        .slice(0, 1)
+        .map(({ message }) => [name, truncate(message)]),
+    )
+  return blocked.length === 0 ? record : { ...record, blocked: Object.fromEntries(blocked.slice(0, MAX_LISTED)) }
+}
 
 /** Returns the nodes that the plan has to leave out, that are blocked or set aside, or whose drain has failed before. */
 export function stuckNodes(record: RunRecord, plan: RolloutPlan): ReadonlySet<string> {

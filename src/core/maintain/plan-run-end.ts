@@ -18,13 +18,15 @@ import { type Guard, type NodeWrite, releaseNode } from '../nodes/state/action.t
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
 import { suspectNode, suspicionOf } from '../nodes/state/suspect.ts'
 import { isSubjectOf } from './node-changes.ts'
-import { isFinished, type RunRecord } from './record.ts'
+import { changeOf, isFinished, type RunRecord, wayOfRun } from './record.ts'
 import { giveBackRetired, isRetired, markAsRetired, type RetirementChange } from './retired-nodes.ts'
 
 export interface RunEnd {
   readonly record: RunRecord | undefined
   /** Whether the run is over for good, and will not be resumed. */
   readonly isFinal: boolean
+  /** Whether the run lets another change go ahead, which must not take this run's cordons for its own. */
+  readonly yields?: boolean
   /** The names of the nodes that `kobe node retire --abort` returns to service. It is undefined for any other end of a run. */
   readonly givesBack?: ReadonlySet<string> | undefined
   readonly now: number
@@ -51,6 +53,19 @@ export function staysCordoned(node: Node, record: RunRecord | undefined): boolea
   if (record === undefined) return node.metadata.annotations?.[Annotation.maintenanceCordon] !== undefined
   const command = record.commands.get(node.metadata.name)
   return command !== undefined && !isFinished(command) && isSubjectOf(command, node)
+}
+
+const dropsMarks = ({ isFinal, yields = false }: RunEnd): boolean => isFinal || yields
+
+/** Returns the patch that says for which change the node stays under Kobe's cordon, or that it no longer does. */
+export function planLeftCordon(node: Node, end: RunEnd): { annotations: Record<string, string | null> } | undefined {
+  const { record } = end
+  const { [Annotation.maintenanceCordon]: cordon, [Annotation.cordonedFor]: change } = node.metadata.annotations ?? {}
+  const isLeft = dropsMarks(end) && cordon !== undefined && staysCordoned(node, record)
+  if (isLeft && record && wayOfRun(record.options) === 'Maintain')
+    return { annotations: { [Annotation.cordonedFor]: changeOf(record.options) } }
+  const isOver = change !== undefined && (!node.spec?.unschedulable || cordon !== undefined)
+  return isOver ? { annotations: { [Annotation.cordonedFor]: null } } : undefined
 }
 
 /** Returns true if the run has retired the node, and is not being aborted with `--abort`. */
@@ -115,19 +130,22 @@ export function planRunEnd(observed: ObservedNode, end: RunEnd): NodeWrite[] {
     isAlone && untaintNode(facts),
     isAlone && unguardNode(facts, guardsToRemove(observed, end)),
     // Without the run's annotations, nothing else would tell later operations to leave the node out of the load balancers.
-    isFinal && facts.guards?.loadBalancers === 'ours' && isLeftForRepair(node, end) && excludeUntilUncordoned(facts),
+    dropsMarks(end) &&
+      facts.guards?.loadBalancers === 'ours' &&
+      isLeftForRepair(node, end) &&
+      excludeUntilUncordoned(facts),
     isFinal && suspicionOf(node, MAINTENANCE_OWNER) === 'UncordonedByHand' && suspectNode(facts, 'Forget'),
     record && facts.annotations?.[Annotation.restartId] === record.id && suspectNode(facts, 'Repeat'),
   ].flatMap((write) => write || [])
 }
 
 function unmark({ node, facts, isOwner }: ObservedNode, end: RunEnd): NodeWrite | undefined {
-  const { record, isFinal, givesBack } = end
+  const { record, givesBack } = end
   const { [Annotation.maintenanceBootId]: mark, [Annotation.maintenanceCordon]: cordon } = facts.annotations ?? {}
   const stays = staysRetired(node, end) || (!givesBack?.has(facts.name) && staysCordoned(node, record))
   const release = { ...releaseNode(facts), remove: [], uncordon: cordon !== undefined && !stays, keepOwner: !isOwner }
   // An unfinished node keeps or gets the boot ID annotation, so that operators leave it out. That applies even to a
   // node that somebody else had cordoned, which does not have the annotation yet.
-  if (stays && !isFinal) return { ...release, keepMark: mark ?? facts.bootId }
+  if (stays && !dropsMarks(end)) return { ...release, keepMark: mark ?? facts.bootId }
   return isOwner || (mark ?? cordon) !== undefined ? release : undefined
 }

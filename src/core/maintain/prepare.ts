@@ -10,6 +10,7 @@ import { sameStatus } from '../status-equality.ts'
 import { nodesWithOtherCommand, withChangedCommand } from './changed-command.ts'
 import { commandsThatMayRun, describeOutcome, withFinishedNodes } from './command-stage.ts'
 import { acceptedSuspects } from './earlier-suspects.ts'
+import { isOfChange } from './going-ahead.ts'
 import { invalid, type MaintainRequest, RunError, refusal } from './maintain-request.ts'
 import { doubtedNodes, isSubjectOf, isSuspectOfRun } from './node-changes.ts'
 import {
@@ -17,7 +18,6 @@ import {
   changeOf,
   finishedCount,
   isFinished,
-  isSameChange,
   isSkipped,
   isWrittenOff,
   RUN_OBJECT,
@@ -69,15 +69,15 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: FoundRun |
 export const isRepeatable = ({ isScheduled, options }: MaintainRequest): boolean =>
   isScheduled || options.change !== undefined
 
-const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options']> => ({
+export const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options']> => ({
   ...(request.isScheduled && { scheduled: true }),
   ...(isRepeatable(request) && { program: request.program }),
 })
 
 /** Throws if the request would continue the run under another change, whose nodes would then get the wrong receipts. */
-export function refuseOtherChange({ options, isScheduled }: MaintainRequest, stored: FoundRun): void {
-  const [own, other] = [changeOf({ ...options, scheduled: isScheduled }), changeOf(readable(stored).options)]
-  if (!isSameChange(own, other)) refuseUnfinished(stored, `of the change ${other}`)
+export function refuseOtherChange(request: MaintainRequest, stored: FoundRun): void {
+  const record = readable(stored)
+  if (!isOfChange(request, record)) refuseUnfinished(stored, `of the change ${changeOf(record.options)}`)
 }
 
 /**

@@ -2,16 +2,22 @@
 
 import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
+import type { NodeAccount, NodeOutcome } from '../../api/node-outcomes.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
+import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { parseJson } from '../../base/parse-json.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { isTurn, type LastTurn, lastSuccessOf, lastTurnOf, successAfter } from './last-turn.ts'
-import { isSuspectOfRun } from './node-changes.ts'
-import { changeOf, isSameChange, type RunRecord } from './record.ts'
+import { type AnyTurn, isTurn, lastSuccessOf, lastTurnOf, successAfter } from './last-turn.ts'
+import { isSuspectOfRun, nodesByName } from './node-changes.ts'
+import { changeOf, isFinished, isSameChange, type RunRecord, wayOfRun } from './record.ts'
 
-/** The last turn of one change. `digest` is that of its command, salted with `run`. */
-export type Receipt = Omit<LastTurn, 'command' | 'change'> & { readonly change: string; readonly digest?: string }
+/**
+ * What became of the node in the last run of one change. `digest` is that of its command, salted with `run`. Only the
+ * receipt of a schedule has `command`, because only a schedule goes on after another change has replaced the node's last turn.
+ */
+export type Receipt = AnyTurn & { readonly change: string; readonly digest?: string }
 
 const MAX_RECEIPTS = 20
 
@@ -21,22 +27,68 @@ const withNewest = (receipts: readonly Receipt[], newest: Receipt): Receipt[] =>
   [...receipts.filter(({ change }) => !isSameChange(change, newest.change)), newest].slice(-MAX_RECEIPTS)
 
 /** Returns the node's receipts, oldest first. A turn without a change is from a release that had none, and counts as `scheduled`. */
-export function receiptsOf(node: Node): Receipt[] {
+export const receiptsOf = memoize((node: Node): Receipt[] => {
   const stored = parseJson(node.metadata.annotations?.[Annotation.receipts] ?? '[]')
   const receipts = Array.isArray(stored) ? stored.filter(isReceipt) : []
   const last = lastTurnOf(node)
-  if (last === undefined || last.change !== undefined) return receipts
-  const { command: _ofRun, ...turn } = last
-  return withNewest(receipts, { ...turn, change: 'scheduled' })
-}
+  const isKnown = last === undefined || last.change !== undefined || receipts.some(({ time }) => time >= last.time)
+  return isKnown ? receipts : withNewest(receipts, { ...last, change: 'scheduled' })
+})
+
+export const receiptFor = (node: Node, change: string): Receipt | undefined =>
+  receiptsOf(node).find((one) => isSameChange(one.change, change))
 
 /** Returns the receipts that the node has after this turn. */
-export function receiptsAfter(node: Node, { command, ...turn }: LastTurn, { options }: RunRecord): Receipt[] {
-  const receipts = receiptsOf(node)
+export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { options }: RunRecord): Receipt[] {
   const change = changeOf(options)
-  const before = receipts.find((one) => isSameChange(one.change, change))
-  const receipt = { ...turn, change, digest: command?.digest ?? options.commandDigest }
-  return withNewest(receipts, omitUndefined<Receipt>({ ...receipt, succeededAt: successAfter(before, turn) }))
+  const isAssumed = turn.outcome === 'Succeeded' && command?.outcome === 'Assumed'
+  const receipt = omitUndefined<Receipt>({
+    ...turn,
+    outcome: isAssumed ? 'Assumed' : turn.outcome,
+    change,
+    digest: command?.digest ?? options.commandDigest,
+    command: options.scheduled ? command : undefined,
+    succeededAt: successAfter(receiptFor(node, change), turn),
+  })
+  return withNewest(receiptsOf(node), receipt)
+}
+
+/** The turns themselves write the successes. A node that only waits for its turn keeps the receipt that it has. */
+const CORRECTED: readonly NodeOutcome[] = ['Suspect', 'Failed', 'Unknown', 'Blocked', 'Skipped', 'Outdated']
+
+/**
+ * Returns the new receipts of the nodes whose receipt says something else than the account. That is how a node which
+ * has had no turn can still say why it lacks the change, once the run's record is gone.
+ */
+export function planReceipts(
+  record: RunRecord,
+  accounts: readonly NodeAccount[],
+  nodes: readonly Node[],
+  now: number,
+): [Node, Receipt[]][] {
+  if (wayOfRun(record.options) !== 'Maintain') return []
+  const byName = nodesByName(nodes)
+  return accounts.flatMap((account): [Node, Receipt[]][] => {
+    const node = byName.get(account.node)
+    return node && needsCorrection(record, node, account) ? [[node, corrected(record, node, account, now)]] : []
+  })
+}
+
+function needsCorrection({ id, options }: RunRecord, node: Node, { outcome }: NodeAccount): boolean {
+  const before = receiptFor(node, changeOf(options))
+  if (!CORRECTED.includes(outcome)) return false
+  // A skipped node keeps what its turn has found, and a run without a name has no change that a node could lack.
+  if (outcome === 'Skipped' && (before?.run === id || isSuspectOfRun(node))) return false
+  return before?.run === id ? before.outcome !== outcome : changeOf(options) !== 'manual'
+}
+
+function corrected(record: RunRecord, node: Node, { outcome, why }: NodeAccount, now: number): Receipt[] {
+  const { id, options, parts, commands } = record
+  const before = receiptFor(node, changeOf(options))
+  const first = { time: formatTimestamp(now), seconds: 0, run: id, user: parts?.at(-1)?.user ?? 'an unknown user' }
+  const command = commands.get(node.metadata.name)
+  const turn = { ...(before?.run === id ? before : first), reason: options.reason, outcome, cause: why }
+  return receiptsAfter(node, omitUndefined({ ...turn, command: isFinished(command) ? command : undefined }), record)
 }
 
 export interface Standing {

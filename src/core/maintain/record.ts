@@ -99,8 +99,11 @@ export interface Failure {
   readonly turn: 'First' | 'Last' | 'None'
 }
 
-/** The exit code of a command, or the reason why it has none. `Assumed` means that the user has declared the node done. */
-export type CommandOutcome = number | 'NotStarted' | 'TimedOut' | 'Interrupted' | 'Assumed'
+/**
+ * The exit code of a command, or the reason why it has none. `Assumed` means that the user has declared the node done,
+ * and `Inherited` that an earlier run has left the node cordoned after a command.
+ */
+export type CommandOutcome = number | 'NotStarted' | 'TimedOut' | 'Interrupted' | 'Assumed' | 'Inherited'
 
 export interface CommandRecord {
   /** The time at which the command started. It is stored just before the command runs. */
@@ -188,6 +191,10 @@ export interface RunRecord {
   readonly retaken?: readonly string[]
   /** The failed workers, by name. An entry no longer counts once its node is finished. */
   readonly failures?: Readonly<Record<string, Failure>>
+  /** Why the plan of the present part expects these nodes not to be drained, by name. */
+  readonly blocked?: Readonly<Record<string, string>>
+  /** The nodes that have failed in the scheduled run which this one has gone ahead of. They count against none of its limits. */
+  readonly failedBefore?: readonly string[]
   /** With `--replace`, a digest of the UID of each Node that has existed during the run, in the order of appearance. */
   readonly seen?: readonly number[]
   /** How many entries of `seen` were there when the run began. Later ones are possible replacements. */

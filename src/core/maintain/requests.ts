@@ -20,6 +20,8 @@ export interface RunRequests {
   readonly freezes: readonly RunRequest[]
   /** `holder` is the process that is meant, so that the request does not cancel a later resume. */
   readonly cancel?: RunRequest & { readonly holder: string }
+  /** The changes that have sent `Blocked`, and no `Unblocked` since. A blocked run may have no record to keep that. */
+  readonly blocked?: readonly string[]
 }
 
 /** A typo in the annotation must not lift an emergency stop. */
@@ -40,6 +42,7 @@ export function requestsOf(lease: Pick<CoordinationLease, 'metadata'> | undefine
   const isValid =
     Array.isArray(requests?.freezes) &&
     requests.freezes.every(isRequest) &&
+    Array.isArray(requests.blocked ?? []) &&
     (requests.cancel === undefined || isRequest(requests.cancel))
   return isValid ? requests : { freezes: [UNREADABLE] }
 }

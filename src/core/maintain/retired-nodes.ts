@@ -5,6 +5,7 @@ import { isControlNode, zoneOf } from '../../api/node-facts.ts'
 import { Annotation, Label } from '../../api/v1alpha1/labels.ts'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
 import { labelsMatch } from '../../base/label-selector.ts'
+import type { RunRecord } from './record.ts'
 
 type Trace = 'cordon' | 'load-balancers' | 'command'
 
@@ -21,11 +22,14 @@ export const isRetired = (node: Node): boolean => node.spec?.unschedulable === t
  */
 export const hasHadCommand = (node: Node): boolean => isRetired(node) && tracesOf(node).includes('command')
 
-export function isSelected({ names, zones, matchLabels }: NodeSelector, node: Node): boolean {
+function isSelected({ names, zones, matchLabels }: NodeSelector, node: Node): boolean {
   const { name, labels } = node.metadata
   const isInZone = zones?.includes(zoneOf(node) ?? '') !== false
   return names?.includes(name) !== false && isInZone && labelsMatch(matchLabels, labels)
 }
+
+export const isInSelection = ({ selector = {}, groups = ['workers'] }: RunRecord['selection'], node: Node): boolean =>
+  groups.includes(isControlNode(node) ? 'control' : 'workers') && isSelected(selector, node)
 
 export const matchesSelector = (selector: NodeSelector, node: Node): boolean =>
   !isControlNode(node) && isSelected(selector, node)

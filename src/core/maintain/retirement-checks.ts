@@ -3,6 +3,7 @@
 import type { Node } from '../../api/builtin/node.ts'
 import { remedyFor } from '../../api/causes.ts'
 import { zoneOf } from '../../api/node-facts.ts'
+import { MAX_NAMED_NODES } from '../../api/node-outcomes.ts'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../base/some-of.ts'
@@ -97,17 +98,15 @@ export function retirementResult(record: RunRecord, nodes: readonly Node[], hasS
   return { deletable: hasSucceeded ? namesOf(nodes.filter(isDone)) : [], joined: namesOf(nodes.filter(isLate)) }
 }
 
-const MAX_NAMED = 20
-
 /** Returns the closing lines of a successful retirement, which say who may now remove which nodes. */
 export function describeDeletable({ deletable, joined }: RetirementResult, { makeRoom }: RunOptions): string[] {
-  const limit = joined.length === 0 ? '' : ` Keep ${someOf(joined, MAX_NAMED)}, which may have pods.`
+  const limit = joined.length === 0 ? '' : ` Keep ${someOf(joined, MAX_NAMED_NODES)}, which may have pods.`
   if (deletable.length === 0) return [`The emptied nodes are gone already.${limit}`]
   return [
     makeRoom
       ? 'No autoscaler removes the emptied nodes, so they cost money until you delete them.'
       : 'An autoscaler may now remove the emptied nodes.',
-    `The emptied nodes may be deleted: ${someOf(deletable, MAX_NAMED)}.${limit}`,
+    `The emptied nodes may be deleted: ${someOf(deletable, MAX_NAMED_NODES)}.${limit}`,
   ]
 }
 

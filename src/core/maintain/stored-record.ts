@@ -7,6 +7,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import { sameStatus } from '../status-equality.ts'
 import { lastTurnOf } from './last-turn.ts'
 import { currentBootId, idOf, nodesByName } from './node-changes.ts'
+import { receiptsOf } from './receipts.ts'
 import { type CommandRecord, isFinished, type RunRecord } from './record.ts'
 
 export interface StoredRecord extends Omit<RunRecord, 'commands'> {
@@ -26,9 +27,9 @@ export function toStored(record: RunRecord, remembered: ReadonlyMap<string, Comm
 
 /** Returns the entry that the node has from this run, if it has a usable one. */
 export function rememberedEntry({ id }: Pick<RunRecord, 'id'>, node: Node): CommandRecord | undefined {
-  const { run, command } = lastTurnOf(node) ?? {}
+  const { command } = [lastTurnOf(node), ...receiptsOf(node)].find((turn) => turn?.run === id) ?? {}
   const isUsable = typeof command?.startedAt === 'string' && typeof command.bootId === 'string' && isFinished(command)
-  return run === id && isUsable ? command : undefined
+  return isUsable ? command : undefined
 }
 
 /**

@@ -1,29 +1,41 @@
 import { expect, test } from 'vitest'
+import type { Account } from './account.ts'
 import { RunError } from './maintain-request.ts'
 import { verdictOf } from './verdict.ts'
 
-const left = [{ name: 'b', message: 'a pod must stay' }]
-const finished = ['a']
+const accountWith = (...nodes: Account['nodes']): Account => ({
+  ...{ nodes, cordoned: [], joined: [], unneeded: [], dueNext: [], isRetirement: false },
+})
+const DONE = accountWith({ node: 'a', outcome: 'Succeeded' })
+const account = accountWith(...DONE.nodes, { node: 'b', outcome: 'Blocked', isLeft: true, why: 'a pod must stay' })
+const finished = 1
 const error = (kind: RunError['kind'], advice = {}) => new RunError(kind, 'it ends', { why: 'the cause', ...advice })
-const BASE = { isScheduled: true, error: undefined, ownCause: undefined, finished: [], left: [] }
+const BASE = { isScheduled: true, error: undefined, finished: 0, account: undefined }
 
 test.each<[string, Partial<Parameters<typeof verdictOf>[0]>, string, boolean, string?]>([
-  ['no node is left', { finished }, 'Succeeded', false],
-  ['the time ends after a node', { finished, left, error: error('Postponed') }, 'Unfinished', false, '1 to go: b'],
-  ["only Kobe's own node is left", { finished, left }, 'Unfinished', false],
-  ['the time ends before any node', { left, error: error('Postponed') }, 'Blocked', true, 'b: a pod must stay'],
-  ['a schedule leaves out its only node', { left, error: error('Failed') }, 'Blocked', true],
-  ['a person does', { left, error: error('Failed'), isScheduled: false }, 'Failed', false, 'the cause'],
-  ['a schedule leaves out one of two', { finished, left, error: error('Failed') }, 'Failed', false],
+  ['no node is left', { finished, account: DONE }, 'Succeeded', false],
+  [
+    'the time ends after a node',
+    { finished, account, error: error('Postponed') },
+    'Unfinished',
+    false,
+    '1 node to go. 1 of 2 nodes done. Blocked: b',
+  ],
+  ["only Kobe's own node is left", { finished, account }, 'Unfinished', false],
+  ['the time ends before any node', { account, error: error('Postponed') }, 'Blocked', true, 'b: a pod must stay'],
+  ['a schedule leaves out its only node', { account, error: error('Failed') }, 'Blocked', true],
+  ['a person does', { account, error: error('Failed'), isScheduled: false }, 'Failed', false, 'b: a pod must stay'],
+  ['a schedule leaves out one of two', { finished, account, error: error('Failed') }, 'Failed', false],
   [
     'a command fails',
-    { left, error: error('Failed'), ownCause: 'a has failed' },
+    { account, error: error('Failed'), operation: { hasSucceeded: false, details: 'a has failed' } },
     'Failed',
     false,
-    'a has failed. Not done: b',
+    'a has failed. 1 of 2 nodes done. Blocked: b',
   ],
   ['a schedule is refused', { error: error('Refused') }, 'Refused', true, 'it ends: the cause'],
   ['a freeze refuses it', { error: error('Refused', { isIntended: true }) }, 'Refused', false],
+  ['another change is unfinished', { error: error('Refused', { isBlocked: true }) }, 'Blocked', true],
   ['a person is refused', { error: error('Refused'), isScheduled: false }, 'Refused', false],
 ])('the verdict if %s', (_name, end, ...[event, isUrgent, words = '']) => {
   const { message = '', ...verdict } = verdictOf({ ...BASE, ...end })

@@ -1,80 +1,99 @@
 /** Decides what people are told of a run's end. Its operation alone does not say that, because it also succeeds when time runs out. */
 
-import { byCause } from '../../api/causes.ts'
+import { withoutCodes } from '../../api/causes.ts'
+import { describeCauses, MAX_NAMED_NODES, type NodeAccount } from '../../api/node-outcomes.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../base/plural.ts'
-import { someOf } from '../../base/some-of.ts'
+import { type Account, describeAccount, leftNodes } from './account.ts'
 import type { RunError } from './maintain-request.ts'
 
-export const MAX_NAMED = 20
-
-export interface LeftOutNode {
-  readonly name: string
-  readonly reason?: string
-  readonly message: string
-}
-
-export interface Progress {
-  /** The nodes that this process has finished. */
-  readonly finished: readonly string[]
-  /** The chosen nodes that are not done, and that the user has not excluded. */
-  readonly left: readonly LeftOutNode[]
-}
-
-interface EndOfRun extends Progress {
+export interface EndOfRun {
   readonly isScheduled: boolean
+  /** It is undefined if the run has lost its cluster, or could not read it. */
+  readonly account: Account | undefined
+  /** How many nodes this process has finished. */
+  readonly finished: number
   readonly error: RunError | undefined
-  /** The message of an operation that has not succeeded. */
-  readonly ownCause: string | undefined
+  /** How the operation has ended, if it has. `lastState` is what it was doing when the run's time ended. */
+  readonly operation?:
+    | {
+        readonly hasSucceeded: boolean
+        readonly reason?: string | undefined
+        readonly details: string
+        readonly lastState?: string | undefined
+      }
+    | undefined
 }
 
 export interface Verdict {
   readonly event: 'Succeeded' | 'Unfinished' | 'Blocked' | 'Failed' | 'Cancelled' | 'Refused'
-  /** They replace those of the operation. */
-  readonly reason?: string
-  readonly message?: string
+  readonly reason: string
+  readonly message: string
   /** Set if somebody has to be paged, although the event does not say so by itself. */
   readonly urgent?: true
+}
+
+/** A verdict whose message has only what comes before the account, and what comes after it. */
+type Judgement = Omit<Verdict, 'message'> & {
+  readonly cause?: string | undefined
+  readonly details?: readonly string[]
 }
 
 /** The cause is left out if it quotes the output of the user's commands, which may contain secrets. */
 const describeError = ({ message, advice: { why, quotesOutput } }: RunError): string =>
   why === undefined || quotesOutput ? message : `${message}: ${why}`
 
-const namesOf = (left: readonly LeftOutNode[]): string =>
-  someOf(
-    left.map(({ name }) => name),
-    MAX_NAMED,
-  )
+function judgeRefusal(error: RunError, isScheduled: boolean): Judgement {
+  const cause = describeError(error)
+  if (error.advice.isBlocked && isScheduled)
+    return { event: 'Blocked', reason: NodeReason.ClusterBusy, cause, urgent: true }
+  const isUrgent = isScheduled && !error.advice.isIntended
+  return { event: 'Refused', reason: NodeReason.PreflightFailed, cause, ...(isUrgent && { urgent: true }) }
+}
 
-/** One failed node can hold all others for many nights, so the message names those too. */
-function verdictOfStop(error: RunError, { isScheduled, ownCause, left }: EndOfRun): Verdict | undefined {
-  const notDone = left.length === 0 ? '' : `. Not done: ${namesOf(left)}`
-  const message = describeError(error) + notDone
-  if (error.kind === 'Refused' || error.kind === 'Denied')
-    return { event: 'Refused', message, ...(isScheduled && !error.advice.isIntended && { urgent: true }) }
-  if (error.kind === 'Interrupted') return { event: 'Cancelled' }
-  if (error.kind === 'Lost') return { event: 'Failed' }
-  return ownCause === undefined ? undefined : { event: 'Failed', message: ownCause + notDone }
+/** The error of a run that has begun may quote a check's output, so only the operation's own words give the cause. */
+function judgeStop({ error, operation, isScheduled }: EndOfRun): Judgement | undefined {
+  if (error?.kind === 'Refused' || error?.kind === 'Denied') return judgeRefusal(error, isScheduled)
+  const { reason = NodeReason.Cancelled, details = '' } = operation ?? {}
+  if (error?.kind === 'Interrupted') return { event: 'Cancelled', reason, cause: error.message, details: [details] }
+  if (error?.kind === 'Lost') return { event: 'Failed', reason, cause: error.message }
+  return operation?.hasSucceeded === false ? { event: 'Failed', reason, cause: details } : undefined
+}
+
+/** Judges a run that nothing has stopped, and that has nodes left. */
+function judgeLeft({ finished, error, operation, isScheduled }: EndOfRun, left: readonly NodeAccount[]): Judgement {
+  const hasFailed = error?.kind === 'Failed'
+  const causes = describeCauses(left.filter(({ why }) => why).slice(0, MAX_NAMED_NODES))
+  const details = operation ? [operation.details] : causes
+  const reason = left.find((one) => one.reason)?.reason ?? NodeReason.WindowClosed
+  const toGo = `${plural(left.length, 'node')} to go`
+  if (finished > 0 || (hasFailed && !isScheduled))
+    return { event: hasFailed ? 'Failed' : 'Unfinished', reason, cause: toGo, details }
+  const last = operation?.lastState ? `Its last state was: ${withoutCodes(operation.lastState)}` : ''
+  return {
+    event: 'Blocked',
+    reason,
+    urgent: true,
+    cause: `no node was finished, with ${toGo}`,
+    details: [...causes, last],
+  }
+}
+
+function judgeProgress(end: EndOfRun): Judgement {
+  const { account, error, operation } = end
+  const left = account ? leftNodes(account) : []
+  if (left.length > 0) return judgeLeft(end, left)
+  const details = [operation?.details ?? '']
+  if (error?.kind === 'Failed')
+    return { event: 'Failed', reason: NodeReason.NodeWriteRefused, cause: error.message, details }
+  const cause = account?.nodes.length ? undefined : 'no node is due'
+  return { event: 'Succeeded', reason: operation?.reason ?? NodeReason.Healthy, cause, details }
 }
 
 export function verdictOf(end: EndOfRun): Verdict {
-  const { error, finished, left, isScheduled } = end
-  const stop = error && verdictOfStop(error, end)
-  if (stop) return stop
-  const hasFailed = error?.kind === 'Failed'
-  const reason = left[0]?.reason ?? NodeReason.WindowClosed
-  if (left.length > 0 && finished.length === 0 && (isScheduled || !hasFailed)) {
-    const causes = byCause(left.slice(0, MAX_NAMED)).join('; ')
-    const message = `no node was finished, with ${plural(left.length, 'node')} to go: ${causes}`
-    return { event: 'Blocked', reason, message, urgent: true }
-  }
-  if (hasFailed)
-    return { event: 'Failed', reason: left[0]?.reason ?? NodeReason.NodeWriteRefused, message: describeError(error) }
-  if (left.length === 0) return { event: 'Succeeded' }
+  const { cause, details = [], ...verdict } = judgeStop(end) ?? judgeProgress(end)
   return {
-    event: 'Unfinished',
-    reason,
-    message: `${plural(finished.length, 'node')} finished, and ${left.length} to go: ${namesOf(left)}`,
+    ...verdict,
+    message: [cause, end.account && describeAccount(end.account), ...details].filter(Boolean).join('. '),
   }
 }

@@ -116,12 +116,14 @@ const isInformational = (event: NotificationEvent): boolean =>
  * Returns the PagerDuty events for a notification. Each cluster has up to four alerts. All its operations share one, so
  * that a later operation resolves the alert of a failed one. The second is for the cluster's state, and the third for
  * blocked work. Informational events use a fourth, because triggering an alert that is already open notifies nobody.
+ * A named change has an alert of its own, so that the success of a quick fix does not resolve a failed update.
  */
 function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notification: Notification): object[] {
   const { time, operation, reason, message, remedy } = notification
   const event = countsAs(notification)
   const subject = ABOUT_DUE_WORK.includes(event) ? '/blocked' : '/state'
-  const key = `kobe/${cluster.uid}${operation === undefined ? subject : ''}`
+  const ofChange = operation?.change === undefined ? '' : `/change/${operation.change.toLowerCase()}`
+  const key = `kobe/${cluster.uid}${operation === undefined ? subject : ofChange}`
   if (RESOLVES.includes(event) || event in ENDS) {
     const keys = operation !== undefined && events.some(isInformational) ? [key, `${key}/info`] : [key]
     return keys.map((one) => ({ event_action: 'resolve', dedup_key: one }))

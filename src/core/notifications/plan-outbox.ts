@@ -58,8 +58,8 @@ export interface OutboxObserved {
   readonly receivers: readonly Receiver[]
   readonly operations: readonly NodeOperation[]
   readonly outbox: Outbox | undefined
-  /** Turns a new notification about an operation into that of its run. */
-  readonly amend?: (notification: Notification) => Notification
+  /** Turns the new notifications about an operation into those of its run. */
+  readonly amend?: (notifications: readonly Notification[]) => readonly Notification[]
   /** The send attempts whose outcome is not yet stored in the outbox, keyed by receiver name. */
   readonly attempts: ReadonlyMap<string, Attempt>
 }
@@ -76,10 +76,10 @@ const HOUR_MS = 3_600_000
 
 export function planOutbox(observed: OutboxObserved, now: number): Plan<Send, Outbox> {
   const { seen, notifications: ofOperations } = findTransitions(observed.outbox?.seen, observed.operations, now)
-  const { cluster, outbox, amend = (notification) => notification } = observed
+  const { cluster, outbox, amend = (same) => same } = observed
   const state = cluster && findStateChange(outbox?.state, cluster, now)
   const blocked = cluster && findBlockedChange(outbox?.blocked, cluster, now)
-  const notifications = [...ofOperations.map(amend), ...(state?.notifications ?? []), ...(blocked?.notifications ?? [])]
+  const notifications = [...amend(ofOperations), ...(state?.notifications ?? []), ...(blocked?.notifications ?? [])]
   const queues = observed.receivers.map((receiver) => planQueue(observed, receiver, notifications, now))
   const pending = queues.flatMap(({ status }) => status)
   return omitUndefined({

@@ -1,4 +1,5 @@
 /** Derives notifications by comparing a cluster and its operations with the state in which they were last seen. */
+import { accountOfLeftOut } from '../../api/node-outcomes.ts'
 import { remedyText } from '../../api/remedy.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -26,7 +27,7 @@ export interface OperationRef {
 export interface Notification {
   /** The notification's ID, which stays the same across retries. */
   readonly id: string
-  /** Only a run of the command line sends `Unfinished`. */
+  /** `Unfinished` takes the place of `Succeeded` while nodes are left that the user has not excluded. */
   readonly event: NotificationEvent | 'Unfinished'
   /** Set if a run needs a person as it does after `Failed`, although its event is another. */
   readonly urgent?: true
@@ -88,6 +89,9 @@ function byEnd(a: NodeOperation, b: NodeOperation): number {
   return key(a) < key(b) ? -1 : 1
 }
 
+const toldAs = (event: NotificationEvent, { result }: NodeOperationStatus = {}): Notification['event'] =>
+  event === 'Succeeded' && result?.leftOut?.some((one) => accountOfLeftOut(one).isLeft) ? 'Unfinished' : event
+
 function transitionsOf(operation: NodeOperation, before: SeenOperation | undefined, now: number): Transitions {
   const { metadata, spec, status } = operation
   const ready = findCondition(status?.conditions, ConditionType.Ready)
@@ -97,19 +101,21 @@ function transitionsOf(operation: NodeOperation, before: SeenOperation | undefin
   const ref = { name: metadata.name, uid: metadata.uid, type: spec.type }
   const count = before?.eventCount ?? 0
   const remedy = remedyText(remedySubjectOf(operation))
-  const notifications = events.map((event, index) => ({
-    id: `${ref.uid}-${count + index}`,
-    event,
-    time: (event === 'Started' ? status?.startedAt : status?.finishedAt) ?? formatTimestamp(now),
-    operation: ref,
-    ...(event === 'Started'
-      ? { reason: NodeReason.Entered, message: 'the operation has started' }
-      : {
-          reason: ready?.reason ?? event,
-          ...reportOf(status?.message ?? event, now, status),
-          ...(remedy && { remedy }),
-        }),
-  }))
+  const notifications = events.map(
+    (event, index): Notification => ({
+      id: `${ref.uid}-${count + index}`,
+      event: toldAs(event, status),
+      time: (event === 'Started' ? status?.startedAt : status?.finishedAt) ?? formatTimestamp(now),
+      operation: ref,
+      ...(event === 'Started'
+        ? { reason: NodeReason.Entered, message: 'the operation has started' }
+        : {
+            reason: ready?.reason ?? event,
+            ...reportOf(status?.message ?? event, now, status),
+            ...(remedy && { remedy }),
+          }),
+    }),
+  )
   return { seen: [{ ...ref, lastEvent, eventCount: count + events.length, ended: hasEnded(operation) }], notifications }
 }
 
@@ -119,7 +125,7 @@ function transitionsOf(operation: NodeOperation, before: SeenOperation | undefin
  */
 const MAX_GAPS = 5
 
-function reportOf(
+export function reportOf(
   text: string,
   now: number,
   { gaps, finishedAt }: NodeOperationStatus = {},

@@ -91,7 +91,7 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
     const end = Date.now() + 90_000
     await until('the time is up', () => Date.now() > end, 120_000)
     world.release('worker-1')
-    await expectEnd(run, 5, 'Not done: worker-2, worker-3.', '--resume')
+    await expectEnd(run, 5, 'Pending: worker-2, worker-3.', '--resume')
     expect([world.ran(), await world.leftovers()]).toEqual([['worker-1'], ['ConfigMap']])
     const resumed = world.maintain('--resume --soak 10s')
     await expectFinished(world, resumed)
@@ -314,6 +314,6 @@ describe.concurrent("Kobe's own trouble does not hurt the command", { timeout: 2
     world.script('worker-1', 'kill -HUP $PPID')
     const line = `${RUN} -- ./patch.sh {node} >log 2>&1`
     await expectEnd(world.shell(`script --quiet --return --command '${line}' /dev/null`), 129)
-    expect(world.read('log')).toContain('Not done: worker-2, worker-3.')
+    expect(world.read('log')).toContain('Pending: worker-2, worker-3.')
   })
 })

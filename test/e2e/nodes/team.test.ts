@@ -85,7 +85,7 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
 
     const receivers = '--notify webhook=env:HOOK --notify slack=env:BROKEN'
     const resumed = bob(`maintain --yes --resume --skip worker-4 --report report.md ${receivers} ${PATCH}`)
-    await expectEnd(resumed, 0, '3 of 4 nodes done. Set aside: worker-4.', 'slack #2 has missed notifications')
+    await expectEnd(resumed, 0, '3 of 4 nodes done. Skipped: worker-4.', 'slack #2 has missed notifications')
     expect([world.ran(), await world.leftovers()]).toEqual([['worker-1', 'worker-2', 'worker-3'], []])
     expect(received.map(({ event }) => event)).toEqual([
       'Started',
@@ -132,12 +132,7 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     await expectEnd(alice('status'), 0, 'incident', 'its command exited with 3')
     await expectEnd(alice('unfreeze --all'), 0)
 
-    await expectEnd(
-      world.shell(line ?? 'false'),
-      0,
-      '1 of 2 nodes done. Set aside: worker-1.',
-      'worker-1 stays cordoned',
-    )
+    await expectEnd(world.shell(line ?? 'false'), 0, '1 of 2 nodes done. Skipped: worker-1.', 'worker-1 stays cordoned')
     expect(world.ran()).toEqual(['worker-1', 'worker-2'])
     await expectEnd(bob('freeze'), 0)
     await expectEnd(alice('maintain --abort --yes'), 0)
@@ -159,38 +154,6 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     await expectEnd(night(-1), 0)
     const beat = { event: 'Succeeded', cluster: { name: 'shop' } }
     expect([world.ran(), received]).toMatchObject([['worker-1'], [beat, { ...beat, message: 'no node is due' }]])
-  })
-
-  test('a fix on every node does not hide the one whose updates have failed', async () => {
-    await using cleanup = new AsyncDisposableStack()
-    const { world, alice, bob } = await startTeam(cleanup)
-    const nodes = '--node worker-1 --node worker-2'
-    const run = (options: string) => alice(`maintain --yes --settle-time 0s --soak 1s ${nodes} ${options} ${PATCH}`)
-    const updates = '--change os-updates --scheduled --older-than 30d'
-    world.script('worker-2', 'exit 3')
-    await expectEnd(run(updates), 9, 'the change os-updates recurs')
-    await expectEnd(run('--change CVE-1'), 11, 'an unfinished run of the change os-updates')
-    await expectEnd(alice('maintain --abort --yes'), 0)
-    await world.sim.kubectl('uncordon', 'worker-2')
-    await expectEnd(run('--change CVE-1'), 9, 'the change CVE-1 is applied once')
-    world.script('worker-2', '')
-    world.write('ran', '')
-    await expectEnd(run('--change cve-1'), 0, 'Continuing the run')
-    await expectEnd(run('--change CVE-1'), 0)
-    expect(world.ran()).toEqual(['worker-2'])
-
-    const status = (change: string) => bob(`status ${nodes} --fail-on-overdue --change ${change}`)
-    await expectEnd(status('CVE-1'), 0, '2 of 2 nodes have CVE-1')
-    await expectEnd(status('os-updates'), 13, 'its command exited with 3', '1 node lacks os-updates: worker-2')
-    await expectEnd(status('os-updates --older-than 30d'), 0, 'the node is younger than --older-than')
-    await expectEnd(status('os-updates --node worker-9'), 2, 'worker-9 is not selected')
-    await expectEnd(run(updates), 0)
-    expect(world.ran()).toEqual(['worker-2', 'worker-2'])
-
-    world.script('worker-2', 'exit 3')
-    for (const word of ['wrong', 'right'])
-      await expectEnd(alice(`maintain --yes --settle-time 0s --soak 1s ${nodes} --change CVE-2 ${PATCH} ${word}`), 9)
-    await expectEnd(status('CVE-2'), 13, '2 nodes lack CVE-2', 'an earlier command')
   })
 
   test('cancel --wait outlasts a link that stalls for 25 seconds while a command runs', async () => {

@@ -155,7 +155,7 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
         run('--resume', 'patch.sh'),
         0,
         'unless you add --retry NODE or --retry-changed: worker-1',
-        '3 of 3 nodes done. Done with an earlier command or other arguments: worker-1. To give them',
+        '3 of 3 nodes done. Outdated: worker-1. An outdated node got an earlier command. To give it',
       )
     },
   )
@@ -224,7 +224,7 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     world.release('worker-1')
     const advice = ['bring worker-1 back', '--resume --skip worker-1']
     expect(await expectEnd(stopped, 9, ...advice)).not.toMatch(/--no-reboots|repair\.unreadyWorkers/)
-    await expectEnd(world.maintain('--resume --skip worker-1 --node-timeout 2m'), 0, 'Set aside: worker-1.')
+    await expectEnd(world.maintain('--resume --skip worker-1 --node-timeout 2m'), 0, 'Skipped: worker-1.')
     expect(world.ran()).toEqual(['worker-1', 'worker-2', 'worker-3'])
   })
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
-import { nodesNeedingALook } from '../../../src/core/maintain/failures.ts'
+import { accountOf, leftNodes } from '../../../src/core/maintain/account.ts'
 import { lastTurnOf } from '../../../src/core/maintain/last-turn.ts'
 import { type CommandOutcome, RUN_OBJECT, type RunOptions } from '../../../src/core/maintain/record.ts'
 import type { RunRequest } from '../../../src/core/maintain/requests.ts'
@@ -266,11 +266,19 @@ test('in a week of nights, three bad nodes keep no patch from any other node', {
     }
     // This is the list that `kobe node status` prints.
     const { record } = (await readRun(cell.api.client())) ?? {}
-    expect(record && nodesNeedingALook(record)).toEqual([
-      { node: blocked, why: expect.stringContaining('vault') },
-      { node: failing, why: 'its command exited with 1' },
-      { node: dying, why: '--only-if gave no answer: it exited with 255' },
-    ])
+    const account = accountOf(record!, { nodes: cell.api.all(NODES), now: cell.clock.now() })
+    expect(leftNodes(account)).toHaveLength(3)
+    expect(leftNodes(account)).toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({ node: blocked, outcome: 'Blocked', why: expect.stringContaining('vault') }),
+        expect.objectContaining({ node: failing, outcome: 'Failed', why: 'its command exited with 1' }),
+        expect.objectContaining({
+          node: dying,
+          outcome: 'Failed',
+          why: '--only-if gave no answer: it exited with 255',
+        }),
+      ]),
+    )
     const outcomes = workers(20).map((name) => [name, lastTurnOf(cell.node(name))?.outcome])
     expect(outcomes.filter(([, outcome]) => outcome !== 'Succeeded')).toEqual([
       [blocked, 'Failed'],

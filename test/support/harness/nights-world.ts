@@ -21,7 +21,7 @@ function nightsIn(world: RunWorld, cell: Cell) {
     const sent: Stored[] = []
     const ended = await runVirtually(world, {
       assumeDone: [],
-      receivers: [{ name: 'chat', type: 'webhook', events: ['Succeeded', 'Failed', 'Refused', 'Unblocked'] }],
+      receivers: [{ name: 'chat', type: 'webhook' }],
       post: (_receiver, body) => sent.push(body) && 200,
       async command(node) {
         ran.push(node)
@@ -31,7 +31,8 @@ function nightsIn(world: RunWorld, cell: Cell) {
       ...more,
       options: { soak: '2s', nodeTimeout: '3m', ...more.options },
     })
-    return { ran, sent, last: sent.at(-1), exit: ended.isKilled ? 'Killed' : (ended.error?.kind ?? 'Ok'), ...ended }
+    const { error, message, isKilled } = ended
+    return { ran, sent, last: sent.at(-1), exit: isKilled ? 'Killed' : (error?.kind ?? 'Ok'), error, message }
   }
   return {
     ...{ world, cell, failing, run },

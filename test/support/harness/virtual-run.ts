@@ -43,7 +43,7 @@ export interface VirtualRun {
   readonly onlyIf?: (node: string) => number
   readonly selector?: NodeSelector | undefined
   readonly windows?: MaintainRequest['windows']
-  readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type' | 'isHeartbeat' | 'events'>[]
+  readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type' | 'isHeartbeat'>[]
   /** Gets each request to a receiver, and returns its HTTP status. */
   readonly post?: (receiver: string, body: Stored) => number
   /** The run is cancelled as soon as this returns true. */
@@ -190,14 +190,30 @@ async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRu
 export async function runVirtually(world: RunWorld, run: VirtualRun = {}): Promise<Stored> {
   const { plan, status, outcome } = await perform(world, await requestOf(world, run), run)
   const { ending, error } = outcome ?? {}
-  if (status || !outcome) return { ...status, plan, error, timeline: ending?.timeline, isKilled: outcome === undefined }
+  if (status || !outcome)
+    return {
+      ...status,
+      plan,
+      error,
+      timeline: ending?.timeline,
+      isKilled: outcome === undefined,
+    }
   const message = [error?.message, error?.advice.why].filter(Boolean).join(': ')
   return { phase: error && error.kind !== 'Failed' ? 'Refused' : 'Idle', message, plan, error }
 }
 
 /** Does what `--abort` does. */
-export async function abortVirtually(world: RunWorld, verb: MaintainRequest['verb'], selector?: NodeSelector) {
-  const request = { ...(await requestOf(world, { selector })), verb, mode: 'abort' } as const
+export async function abortVirtually(
+  world: RunWorld,
+  verb: MaintainRequest['verb'],
+  selector?: NodeSelector,
+  change?: string,
+) {
+  const request = {
+    ...(await requestOf(world, { selector, options: change ? { change } : {} })),
+    verb,
+    mode: 'abort',
+  } as const
   const { abort, error } = (await perform(world, request, {})).outcome!
   if (error) throw error
   return abort!

@@ -4,6 +4,7 @@ import { checkNodesCommand } from './check/command.ts'
 import { drillCommand, powerCommand } from './drill/command.ts'
 import { explainOperationCommand } from './explain.ts'
 import { freezeCommand, unfreezeCommand } from './freeze.ts'
+import { historyCommand } from './history.ts'
 import { maintainCommand } from './maintain/command.ts'
 import { planRolloutCommand } from './plan.ts'
 import { reportCommand } from './report/command.ts'
@@ -43,6 +44,7 @@ export const nodeCommand = defineCommand({
         summary: 'Empty or replace a node pool',
         load: async () => retireCommand,
       },
+      { name: 'history', summary: 'List the runs that have ended in a cluster', load: async () => historyCommand },
       {
         name: 'drill',
         summary: 'Test whether an application survives a rolling restart of nodes',

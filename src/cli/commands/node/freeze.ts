@@ -7,10 +7,10 @@ import { RUN_TARGET_OPTIONS, requireName, targetsRun } from './kubeconfig-option
 
 export const freezeCommand = defineCommand({
   details: [
-    'Nodes in progress finish; nothing new starts until `kobe node unfreeze`. It applies to every operation on the',
-    'cluster except a scale-up, and holds the later waves of its fleet. With --context, it holds the runs of',
-    '`kobe node maintain` and `retire` instead, and needs no running Kobe. There, freezes with different reasons stand',
-    'side by side, even those of one user.',
+    'Nodes in progress finish, or return to service unchanged. Nothing new starts until `kobe node unfreeze`.',
+    'It applies to every operation on the cluster except a scale-up, and holds the later waves of its fleet.',
+    'With --context, it holds the runs of `kobe node maintain` and `retire` instead, and needs no running Kobe.',
+    'There, freezes with different reasons stand side by side, even those of one user.',
   ].join('\n'),
   examples: [
     ['kobe node freeze prod-1 --reason "latency is up"', 'pause, and tell others why'],

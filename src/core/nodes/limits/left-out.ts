@@ -3,6 +3,7 @@
  * `lastError` at the end.
  */
 
+import { IS_ANNOTATED } from '../../../api/node-outcomes.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { DEFAULT_REBOOT_SETTINGS } from '../../../api/v1alpha1/provider-settings.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -71,7 +72,7 @@ function protection(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'>
 export function disruptionVeto({ node, workload }: ClusterNode, dead = node?.ready === false): string | undefined {
   if (node?.inMaintenance)
     return 'belongs to an unfinished run of `kobe node maintain` or `retire`, whose command may still be working on it: if that run has stopped, continue it with --resume or give it up with --abort'
-  if (node?.doNotDisrupt) return 'is annotated do-not-disrupt'
+  if (node?.doNotDisrupt) return IS_ANNOTATED
   const pods = dead ? [] : (workload?.protectedPods ?? [])
   return pods.length === 0
     ? undefined

@@ -19,12 +19,15 @@ function isInProgress({ entries }: RunFacts, { name }: ClusterNode): boolean {
   return entry !== undefined && !isStaying(entry)
 }
 
+/** The reasons of a node that the user has skipped, and of one that has failed in another run. */
+const COUNTS_AGAINST_NOTHING: readonly unknown[] = [NodeReason.SkippedByName, NodeReason.NodeUnreachable]
+
 /** A node that the run has changed is no such worker, because the change may be what took it down. */
 function isDownBeforeItsTurn(facts: RunFacts, member: ClusterNode): boolean {
   const { stage, keepsCordon, isRetried, isSetAside, leftOut } = member.machine?.command ?? {}
   if (member.type !== 'worker' || member.node?.ready !== false || isRetried) return false
   if (isInProgress(facts, member) || isJoining(facts, member)) return false
-  if (isSetAside) return stage === 'Due' && leftOut?.reason !== NodeReason.SkippedByName
+  if (isSetAside) return stage === 'Due' && !COUNTS_AGAINST_NOTHING.includes(leftOut?.reason)
   return (stage === 'Due' || stage === 'NotChosen') && !keepsCordon
 }
 

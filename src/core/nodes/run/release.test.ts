@@ -136,7 +136,7 @@ describe('the end of a run', () => {
     const members = [aMember('c1'), aMember('w1', { node: ours }), aMember('w2', upToDate)]
     const { end } = toTheEnd(heldNodes(members, { batch: [entry], lock: failed('DrainFailed') }))
     expect(end.cluster.status?.lastError).toContain('DrainFailed: w1: DrainFailed')
-    expect(end.cluster.status?.lastError).toContain('Left out: c1: the only control node')
+    expect(end.cluster.status?.lastError).toContain('Blocked: c1: the only control node')
   })
 
   it('a cluster that is no longer in the state the operation set is left in its state', () => {

@@ -1,6 +1,6 @@
 /** Builds what an operation reports when it ends: its result, its message, and the `lastError` of its cluster. */
 
-import { byCause } from '../../../api/causes.ts'
+import { accountOfLeftOut, describeCauses } from '../../../api/node-outcomes.ts'
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
@@ -174,7 +174,7 @@ export function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | 
 export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
-    ...list('Left out', byCause(leftOut(facts, outcome).filter(isWorthNaming))),
+    ...describeCauses(leftOut(facts, outcome).filter(isWorthNaming).map(accountOfLeftOut)),
     ...list('blocked too', alsoBlocked(facts, outcome)),
     ...list(
       isDeleted(facts) || hasUnclearSurge(facts) ? 'left to you' : 'left for the next rotation',

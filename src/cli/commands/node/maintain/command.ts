@@ -16,7 +16,10 @@ export const maintainCommand = defineCommand({
     ["kobe node maintain --healthy-if './p99-below 300ms' -- ./patch.sh {node}", 'stop if the service suffers'],
     ['kobe node maintain --zone a --dry-run', 'show the plan for one zone'],
     ['kobe node maintain --resume -- ./patch.sh {node}', 'continue after a failure'],
-    ['kobe node maintain --scheduled --yes --until 05:30 -- ./patch.sh {node}', 'start or continue, every night'],
+    [
+      "kobe node maintain --change updates --scheduled --yes --window '03:00-06:00 UTC' -- ./patch.sh {node}",
+      'every night',
+    ],
     ['kobe node maintain --abort', 'give up the unfinished run'],
   ],
   offline: true,

@@ -184,7 +184,8 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
         'go on without this many workers that fail or are down; a failure before the change is proven still stops the run (default: 0)',
     },
     '--abort': {
-      maintain: 'give up the unfinished run, and remove its annotations, taints and records',
+      maintain:
+        'give up the unfinished run, and remove its annotations, taints and records; --change says which of two',
       retire:
         'give up the unfinished run, and return its nodes to service; with --label, --zone or --node, also return nodes that are already retired',
     },

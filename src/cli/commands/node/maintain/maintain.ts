@@ -6,6 +6,7 @@ import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
 import { warnOfShellSyntax } from '../../../../runs/ask-nodes.ts'
 import type { Caller } from '../../../../runs/caller.ts'
+import { clusterId, clusterNameOf } from '../../../../runs/notify.ts'
 import { GRANT_RIGHTS } from '../../../../runs/require-rights.ts'
 import { performRun } from '../../../../runs/run.ts'
 import { type CommandContext, type CommandInput, listOption } from '../../../define-command.ts'
@@ -46,7 +47,12 @@ export async function runRequest(
   const close = (): void => closing.abort()
   const choice = clusterChoice(context, input)
   const cluster = connectUserCluster({ ...context, signal: closing.signal }, choice)
-  const commandCluster = new CommandCluster(cluster, { ofRun: choice.files, ofCaller: defaultKubeconfigs(context) })
+  // In a pod, `{context}` is the cluster's name, because every pod would otherwise have the same.
+  const name = cluster.credentials.inCluster
+    ? clusterNameOf(request, cluster, await clusterId(cluster))
+    : cluster.context
+  const files = { ofRun: choice.files, ofCaller: defaultKubeconfigs(context) }
+  const commandCluster = new CommandCluster({ ...cluster, context: name }, files)
   const terminal = { context, request, cluster, commandCluster, ending: new AbortController() }
   const caller = { ...callerAt(terminal), receivers }
   for (const check of request.checks) warnOfShellSyntax(caller, optionOf(check), check.command)

@@ -16,7 +16,10 @@ const TYPES: Readonly<Record<string, Receiver['type']>> = {
   pagerduty: 'pagerDuty',
 }
 
-const SYNTAX = /^(webhook|heartbeat|slack|pagerduty)=((?:env|file):[^,]+)(?:,signing=((?:env|file):[^,]+))?$/
+/** The second value that a type of receiver may have. */
+const SETTINGS: Readonly<Record<string, string>> = { webhook: 'signing', pagerDuty: 'url' }
+
+const SYNTAX = /^(webhook|heartbeat|slack|pagerduty)=((?:env|file):[^,]+)(?:,(signing|url)=((?:env|file):[^,]+))?$/
 
 /** Reads a value from `env:NAME` or `file:PATH`. No error quotes it, because it is a credential. */
 function readSecret<T>(source: string, cwd: string, expected: string, parse: (text: string) => T | undefined): T {
@@ -36,18 +39,20 @@ function readSecret<T>(source: string, cwd: string, expected: string, parse: (te
 }
 
 function readReceiver(option: string, name: string, cwd: string): RunReceiver {
-  const [, kind = '', source = '', signing] = SYNTAX.exec(option) ?? []
+  const [, kind = '', source = '', setting, value] = SYNTAX.exec(option) ?? []
   const type = TYPES[kind]
-  if (type === undefined || (signing !== undefined && type !== 'webhook'))
+  if (type === undefined || (setting !== undefined && setting !== SETTINGS[type]))
     throw usageError(
       '--notify takes the type of a receiver, and the variable or file that has its address or key',
       'write it like slack=env:SLACK_URL, heartbeat=env:PING_URL, pagerduty=file:key.txt or webhook=env:URL,signing=env:SECRET',
     )
   const isPagerDuty = type === 'pagerDuty'
+  const address = isPagerDuty ? value : source
+  const signing = isPagerDuty ? undefined : value
   const endpoint = {
-    url: isPagerDuty
-      ? new URL(PAGERDUTY_URL)
-      : readSecret(source, cwd, 'one http(s) URL without user and password', parseWebUrl),
+    url: address
+      ? readSecret(address, cwd, 'one http(s) URL without user and password', parseWebUrl)
+      : new URL(PAGERDUTY_URL),
     routingKey: isPagerDuty ? readSecret(source, cwd, 'a 32-character integration key', parseRoutingKey) : undefined,
     signingKeys:
       signing === undefined ? undefined : readSecret(signing, cwd, WEBHOOK_SECRET_FORMAT, parseWebhookSecret),

@@ -45,7 +45,7 @@ function trySave(path: string, text: string): string | undefined {
 /** Writes the report of a run. The run's remedy replaces that of the operation, which names commands that need a Kobe server. */
 export function writeReport({ context, request, cluster }: Terminal, ending: Ending): void {
   const { verb, reportFile, program } = request
-  const { record, operation, timeline, result, remedy } = ending
+  const { record, operation, timeline, result, account, verdict, remedy } = ending
   if (operation === undefined) return
   const whole = operationReport(operation, timeline, cluster.clock.now())
   const { id, startedAt, parts = [] } = record
@@ -59,10 +59,13 @@ export function writeReport({ context, request, cluster }: Terminal, ending: End
       remedy,
     }),
     parts,
+    changes: [record.options.change ?? []].flat(),
     // The report names only the program, because the command's arguments may contain secrets.
     request: `${verb === 'retire' ? 'Retire' : 'Drain'} each node${program && `, and run ${program} for it`}`,
     omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],
-    ...(result && { counts: describeCounts(result), systems: result.systems }),
+    verdict: verdict.event,
+    ...(result &&
+      account && { counts: describeCounts(account, result), outcomes: account.nodes, systems: result.systems }),
   }
   saveReport(context, report, id, reportFile)
 }

@@ -76,7 +76,6 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
       'nextIf',
       'until',
       'replace',
-      'change',
       'skip',
       ...(retires ? [] : SELECTORS),
     ]) ??

@@ -4,64 +4,47 @@ import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
+import { type Account, describeAccount } from '../../../../core/maintain/account.ts'
 import { mayStillRun } from '../../../../core/maintain/command-stage.ts'
 import { describeDeletable } from '../../../../core/maintain/retirement-checks.ts'
-import { titled } from '../../../../core/nodes/availability/records/interruptions.ts'
 import { namesOfOngoingGaps } from '../../../../core/nodes/gaps/report-gaps.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import type { Abort } from '../../../../runs/abort.ts'
 import type { Ending, RunResult } from '../../../../runs/caller.ts'
-import { type CordonedNode, clusterWords } from '../../../../runs/cordoned-nodes.ts'
+import { type CordonedNode, clusterWords, describeCordoned } from '../../../../runs/cordoned-nodes.ts'
 import type { FailedReceiver } from '../../../../runs/run-notifier.ts'
 import { printResult } from '../../../terminal/live/watch-operation.ts'
 import { SYSTEM_COLUMNS, systemRow } from '../report/run-report.ts'
 import { viewOfRun } from './show-progress.ts'
 import { isText, type Terminal } from './terminal.ts'
 
-function describeOtherCommand({ doneWithOtherCommand: nodes = [], resumable }: RunResult): string[] {
-  const how = resumable ? 'resume with --retry NODE' : 'start a new run that names them with --node'
-  return titled('Done with an earlier command or other arguments', nodes).map(
-    (sentence) => `${sentence}. To give them the present command, ${how}`,
-  )
-}
-
-export function describeCounts(result: RunResult): string {
-  const { done, notDone, skipped, vanished, joined, deletable } = result
-  const setAside = result.setAside.map(({ node }) => node)
-  const sentences = [
-    `${done.length} of ${plural(done.length + notDone.length + vanished.length, 'node')} done`,
-    ...describeOtherCommand(result),
-    ...titled(
-      'Not done',
-      notDone.filter((name) => !setAside.includes(name)),
-    ),
-    ...titled('Set aside', setAside),
-    ...titled('Vanished', vanished),
-    ...titled(`Joined during the run, and not ${deletable ? 'retired' : 'maintained'}`, joined),
-    ...titled(
-      'Skipped by --only-if',
-      skipped.map(({ node }) => node),
-    ),
-  ]
-  return `${sentences.join('. ')}.`
+/** Returns the account as the terminal and the report print it. Both list the cordons themselves, with their causes. */
+export function describeCounts(account: Account, { doneWithOtherCommand, resumable }: RunResult): string {
+  const how = resumable ? 'resume with --retry NODE' : 'start a new run that names it with --node'
+  const advice = doneWithOtherCommand
+    ? ` An outdated node got an earlier command. To give it the present one, ${how}.`
+    : ''
+  return `${describeAccount(account, { namesCordons: false }) || 'No node was due'}.${advice}`
 }
 
 type Run = Terminal & Ending
 
 export function printRunResult(run: Run, undelivered: readonly FailedReceiver[]): void {
-  const { context, result } = run
-  if (result && context.format === 'json')
-    context.output.event({ event: 'result', ...result, ...(undelivered.length > 0 && { undelivered }) })
-  if (result && isText(context)) printSummary(run, result)
+  const { context, result, account, verdict } = run
+  if (result === undefined || account === undefined) return
+  const ofAccount = { verdict: verdict.event, nodes: account.nodes, dueNext: account.dueNext }
+  if (context.format === 'json')
+    context.output.event({ event: 'result', ...ofAccount, ...result, ...(undelivered.length > 0 && { undelivered }) })
+  if (isText(context)) printSummary(run, result, describeCounts(account, result))
 }
 
-function printSummary(run: Run, result: RunResult): void {
+function printSummary(run: Run, result: RunResult, counts: string): void {
   const { context, operation } = run
   const { output } = context
   const ended = run.hasEnded && operation ? viewOfRun(operation, run.record, run.cluster) : undefined
   // If stdout is closed, the summary goes to stderr. That happens with `kobe ... | tee`, because Ctrl-C also ends `tee`.
   if (context.isStdoutClosed?.()) {
-    output.note([ended?.result?.headline ?? [], describeCounts(result), result.cordoned.map(describeCordoned)].flat())
+    output.note([ended?.result?.headline ?? [], counts, result.cordoned.map(describeCordoned)].flat())
     return
   }
   printSystems(context, result)
@@ -71,7 +54,7 @@ function printSummary(run: Run, result: RunResult): void {
   // The workloads that are still down are printed here if the operation was cut short, because it then has no result that would name them.
   const down = ended === undefined ? namesOfOngoingGaps(operation?.status?.gaps) : []
   if (down.length > 0) output.say('', `Down: ${named(down)}.`, 'busy')
-  output.say('', describeCounts(result))
+  output.say('', counts)
   printStillCordoned(run, result, ended)
   if (ended?.phase !== 'Succeeded')
     for (const { node, why } of result.unreleased) output.say('', `${node} keeps the marks of the run: ${why}`)
@@ -131,8 +114,6 @@ function printSystems({ output, format }: Run['context'], { systems }: RunResult
 const MAX_USUAL_NAMES = 3
 const MAX_NAMES = 20
 
-const describeCordoned = ({ node, why }: CordonedNode): string => `${node} stays cordoned: ${why}`
-
 function printCordoned(session: Terminal, cordoned: readonly CordonedNode[]): void {
   for (const one of cordoned) session.context.output.say('', describeCordoned(one))
   printExcluded(session, cordoned)
@@ -155,7 +136,7 @@ function adviceFor({ request }: Terminal, { cordoned, suspects: all }: Abort): s
   const next = request.verb === 'maintain' ? ', or until a new run has repaired it. That run takes it first' : ''
   return [
     others.length > 0 &&
-      `Check ${named(others)}, and then run \`kubectl uncordon NODE${clusterWords(request)}\` for each. An autoscaler may now remove them.`,
+      `Check ${named(others)}, and then run \`kubectl uncordon NODE${clusterWords(request)}\` for each${request.verb === 'maintain' ? ', or let a new run of the same change repair them' : ''}. An autoscaler may now remove them.`,
     ...suspects.map((name) => `${name} stays suspect until you uncordon it${next}.`),
   ].filter((line) => line !== false)
 }

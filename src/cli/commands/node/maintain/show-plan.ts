@@ -26,7 +26,7 @@ export function warnWithoutPlaceholder({ context, request: { verb, command, only
 function printSkipped(context: Terminal['context'], skipped: Choice['skipped']): void {
   if (!isText(context) || skipped.length === 0) return
   context.output.section(
-    ['SKIPPED BY --only-if', 'ITS LAST LINE ON STDERR'],
+    ['NOT NEEDED, AS --only-if SAYS', 'ITS LAST LINE ON STDERR'],
     skipped.map(({ node, why }) => [node, why || '-']),
   )
   context.output.line()

@@ -21,6 +21,7 @@ const asOptionValue = (words: readonly string[]): string =>
 function retryLine(request: TypedRequest, retries: readonly string[]): string {
   const words = [
     ...request.clusterOptions,
+    ...wordsOf([['change', request.options.change]]),
     '--resume',
     ...retries,
     ...request.checks.flatMap((check) => [optionOf(check), asOptionValue(check.command)]),

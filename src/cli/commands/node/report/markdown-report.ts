@@ -40,7 +40,10 @@ function facts(report: RunReport): string[] {
     ...report.changes.map((change) => ['Change', code(change)]),
     ['Started', startedAt],
     ['Ended', endedAt && `${endedAt}, after ${spanLength(report)}`],
-    ['Result', [shownPhase(report.operation), progressText(report.operation)].filter(Boolean).join(', ')],
+    [
+      'Result',
+      report.verdict ?? [shownPhase(report.operation), progressText(report.operation)].filter(Boolean).join(', '),
+    ],
     ['Nodes', report.counts && code(report.counts)],
     ['Message', message && code(plainMessage(report.operation))],
     ['Reason code', remedy && reason && code(reason)],
@@ -71,6 +74,11 @@ function partsSection({ parts }: RunReport): string[] {
   return rows?.length ? section('Parts', ['Began', 'By', 'Reason', 'Overrides', 'Requests', 'End'], rows) : []
 }
 
+function outcomesSection({ outcomes }: RunReport): string[] {
+  const rows = outcomes?.map(({ node, outcome, why = '' }) => [code(node), outcome, code(why)])
+  return rows === undefined ? [] : section('Outcomes', ['Node', 'Outcome', 'Why'], rows)
+}
+
 function forcedSection({ operation: { forcedPods } }: RunReport): string[] {
   const rows = forcedPods?.map(({ name, budget }) => [code(name), code(budget)])
   return rows === undefined ? [] : section('Deleted despite a disruption budget', ['Pod', 'Budget'], rows)
@@ -86,6 +94,7 @@ export function markdownReport(report: RunReport): string {
     ...facts(report),
     ...omissions.flatMap((line) => ['', printable(line)]),
     ...partsSection(report),
+    ...outcomesSection(report),
     ...section(
       'Nodes',
       ['Node', 'Group', 'Result', 'Began', 'Took', 'Steps'],

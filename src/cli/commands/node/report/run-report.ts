@@ -2,8 +2,10 @@
  * Defines the report of `kobe node maintain` and `retire`, which extends that of a node operation. The report is kept
  * on the user's machine, because no Kobe server knows of these runs.
  */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { NodeAccount } from '../../../../api/node-outcomes.ts'
 import { parseJson, readUserFile } from '../../../../client/user-file.ts'
 import type { OperationReport } from '../../../../wording/describe-report.ts'
 import type { CommandContext } from '../../../define-command.ts'
@@ -30,6 +32,9 @@ interface PartView {
 export interface RunReport extends OperationReport {
   /** A summary that says how many nodes are done, and which are not done, were skipped, joined or vanished. */
   readonly counts?: string
+  /** How the run has ended. It differs from the phase of its operation, which also succeeds when the time ends. */
+  readonly verdict?: string
+  readonly outcomes?: readonly NodeAccount[]
   readonly systems?: readonly SystemView[]
   /** The processes that have worked on the run, in order. */
   readonly parts?: readonly PartView[]

@@ -5,15 +5,15 @@ import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { compareNaturally } from '../../../../base/compare-naturally.ts'
-import { plural } from '../../../../base/plural.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
-import { commandsThatMayRun, describeOutcome } from '../../../../core/maintain/command-stage.ts'
-import { failedTurns, nodesNeedingALook } from '../../../../core/maintain/failures.ts'
+import { accountOf, describeAccount, doneNodes } from '../../../../core/maintain/account.ts'
 import { type LastTurn, lastSuccessOf, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
-import { isSuspectOfRun, nodesDownAgain } from '../../../../core/maintain/node-changes.ts'
+import { leftCordonOf } from '../../../../core/maintain/left-cordon.ts'
+import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
-import { finishedCount, isFinished, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
+import { receiptsOf } from '../../../../core/maintain/receipts.ts'
+import { changeOf, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
 import { describeFreeze, describeRequest, type RunRequests } from '../../../../core/maintain/requests.ts'
 import type { RunLife, RunState } from '../../../../core/maintain/run-life.ts'
 import { renderOperation } from '../../../../core/maintain/run-objects.ts'
@@ -53,47 +53,38 @@ export async function noteRun(context: CommandContext, cluster: UserCluster): Pr
   }
 }
 
-/** Returns the nodes that need a look as of now, also those of which the stored verdicts say nothing. */
-function troubledNodes(record: RunRecord, life: RunLife, nodes: readonly Node[]): { node: string; why: string }[] {
-  const running = life.state === 'Alive' ? [] : commandsThatMayRun(record)
-  const all = [
-    ...nodesDownAgain(record, nodes).map((node) => ({ node, why: 'it has gone down after its command' })),
-    ...running.map(([node, one]) => ({ node, why: `${describeOutcome(one)}; it may still be running` })),
-    ...nodesNeedingALook(record),
-  ]
-  return [...new Map(all.map((one) => [one.node, one])).values()]
-}
-
 function runView(record: RunRecord, life: RunLife, cluster: UserCluster, nodes: readonly Node[]) {
   const { metadata, ...draft } = renderOperation(record)
   const stored = { ...draft, metadata: { ...metadata, name: record.id, uid: '' }, status: record.operation ?? {} }
+  const account = accountOf(record, { nodes, now: cluster.clock.now(), isAlive: life.state === 'Alive' })
   return {
     name: record.id,
     command: verbOf(record),
+    change: record.options.retirement ? undefined : changeOf(record.options),
     alive: life.state === 'Alive',
     silent: life.state === 'Silent',
     startedAt: record.startedAt,
     reason: record.options.reason,
     parts: record.parts ?? [],
-    // A suspect node has finished its command, but the run's result does not count it as done.
-    done:
-      finishedCount(record) - failedTurns(record).filter(({ node }) => isFinished(record.commands.get(node))).length,
-    total: record.nodes?.length ?? 0,
-    needALook: troubledNodes(record, life, nodes),
+    done: doneNodes(account).length,
+    total: account.nodes.length,
+    summary: describeAccount(account),
+    outcomes: account.nodes,
+    needALook: account.nodes.flatMap(({ node, outcome, why }) => (why === undefined ? [] : { node, outcome, why })),
     operation: viewOfRun(stored, record, cluster),
   }
 }
 
 type RunView = ReturnType<typeof runView>
 
-function printProgress(context: CommandContext, { operation, alive, done, total }: RunView, now: number): void {
+function printProgress(context: CommandContext, { operation, alive, summary }: RunView, now: number): void {
   const { output } = context
   const { ended, message } = operation
   if (alive && !ended) {
     printOperation(context, operation, 'the run', now)
     return
   }
-  output.line(`${done} of ${plural(total, 'node')} done.`)
+  output.say('', `${summary}.`)
   if (message) output.say('', `${ended ? 'It ended with' : 'Last seen'}: ${plainMessage(operation)}`)
   printGaps(output, operation, now)
 }
@@ -103,22 +94,29 @@ function printRun(context: CommandContext, run: RunView, now: number): void {
   const [first, ...later] = run.parts
   for (const [verb, part] of Object.entries({ Started: first, Resumed: later.at(-1) }))
     if (part) output.line(`${verb} at ${part.startedAt} by ${describeUser(part)}.`)
+  if (run.change !== undefined) output.line(`Change: ${run.change}`)
   if (run.reason !== undefined) output.line(`Reason: ${run.reason}`)
   printProgress(context, run, now)
   output.section(
-    ['NEEDS A LOOK', 'WHY'],
-    run.needALook.map(({ node, why }) => [node, why]),
+    ['NEEDS A LOOK', 'OUTCOME', 'WHY'],
+    run.needALook.map(({ node, outcome, why }) => [node, outcome, why]),
   )
+}
+
+function printWaiting({ output }: CommandContext, run: RunView | undefined): void {
+  if (run) output.say('', `The scheduled run ${run.name} of ${run.change} waits for it. ${run.summary}.`)
 }
 
 function nodeView(node: Node, now: number) {
   const { command: _ofRun, ...turn } = lastTurnOf(node) ?? {}
+  const receipt = receiptsOf(node).find(({ run }) => run === lastTurnOf(node)?.run)
   return {
     name: node.metadata.name,
     ready: hasReadyCondition(node),
     ...(turn as Partial<LastTurn>),
     succeededAt: lastSuccessOf(lastTurnOf(node), now),
-    ...(isSuspectOfRun(node) && { outcome: 'Suspect' }),
+    outcome: isSuspectOfRun(node) ? 'Suspect' : (receipt ?? lastTurnOf(node))?.outcome,
+    cordonedFor: leftCordonOf(node),
   }
 }
 
@@ -128,16 +126,24 @@ function printNodes({ output }: CommandContext, nodes: readonly ReturnType<typeo
     isAhead(time, now) ? 'in the future' : time && `${since(time, now)} ago`
   const rows = nodes
     .toSorted((a, b) => (a.succeededAt ?? '').localeCompare(b.succeededAt ?? '') || compareNaturally(a.name, b.name))
-    .map(({ name, succeededAt, outcome, time, seconds, run, user, reason }) => [
+    .map(({ name, succeededAt, outcome, time, seconds, change, run, user, reason }) => [
       name,
       ago(succeededAt) ?? 'none',
-      ...[outcome, ago(time), seconds === undefined ? undefined : elapsed(seconds * 1000), run, user, reason].map(
-        (cell) => cell ?? '-',
-      ),
+      ...[
+        outcome,
+        ago(time),
+        seconds === undefined ? undefined : elapsed(seconds * 1000),
+        change,
+        run,
+        user,
+        reason,
+      ].map((cell) => cell ?? '-'),
     ])
-  output.section(['NODE', 'LAST SUCCESS', 'LAST TURN', 'ENDED', 'TOOK', 'RUN', 'BY', 'REASON'], rows)
+  output.section(['NODE', 'LAST SUCCESS', 'LAST TURN', 'ENDED', 'TOOK', 'CHANGE', 'RUN', 'BY', 'REASON'], rows)
   const down = nodes.flatMap(({ name, ready }) => (ready ? [] : name))
   if (down.length > 0) output.say('', `Not Ready now: ${named(down)}.`, 'busy')
+  for (const [change, same] of Map.groupBy(nodes, ({ cordonedFor }) => cordonedFor))
+    if (change !== undefined) output.say('', `Still cordoned, until ${change} succeeds there: ${named(same)}.`, 'busy')
 }
 
 const isExcluded = (node: Node): boolean =>
@@ -154,21 +160,23 @@ const describeRequests = ({ freezes, cancel }: RunRequests): string[] => [
 export const showRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const { output } = context
-    const seen = await observeRun(context, cluster)
-    const { freezes, cancel } = seen.requests
     const listed = await listNodes(cluster.client)
+    const seen = await observeRun(context, cluster, undefined, listed)
+    const { freezes, cancel } = seen.requests
     const run = seen.record && runView(seen.record, seen.life, cluster, listed)
+    const waiting = seen.waiting && runView(seen.waiting, { state: 'Ended' }, cluster, listed)
     const now = cluster.clock.now()
     const nodes = listed.map((node) => nodeView(node, now))
     // A live run removes the label itself, once it has verified the node.
     const excluded = seen.life.state === 'Alive' ? [] : listed.filter(isExcluded).map(({ metadata }) => metadata.name)
     await output.result(
-      { context: cluster.context, server: cluster.server, run, freezes, cancel, nodes, excluded },
+      { context: cluster.context, server: cluster.server, run, waiting, freezes, cancel, nodes, excluded },
       () => {
         output.line(describeCluster(cluster))
         output.say('', describeLife(seen))
         for (const line of describeRequests(seen.requests)) output.say('', line, 'busy')
         if (run) printRun(context, run, now)
+        printWaiting(context, waiting)
         printNodes(context, nodes, now)
         if (excluded.length > 0) output.say('', describeExcluded(excluded, input))
       },

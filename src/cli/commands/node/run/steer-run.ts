@@ -1,5 +1,6 @@
 /** Implements `kobe node freeze`, `unfreeze` and `cancel` for the run of a cluster, with nothing but a kubeconfig. */
 
+import type { Node } from '../../../../api/builtin/node.ts'
 import { RUN_DEFAULTS } from '../../../../api/run-defaults.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
@@ -38,20 +39,27 @@ export async function inCluster(
   }
 }
 
-type SeenRun = RunState & Pick<Presence, 'requests'>
+type SeenRun = RunState & Pick<Presence, 'requests'> & { readonly waiting: RunState['record'] }
 
 /** Reads the state of the run. That takes up to a few seconds while its Lease has a holder. */
 export async function observeRun(
   { signal }: CommandContext,
   { client, clock }: UserCluster,
   before?: RunState,
+  nodes?: readonly Node[],
 ): Promise<SeenRun> {
   const presence = await observePresence(client, { clock, signal })
-  const stored = await readRun(client)
+  const stored = await readRun(client, nodes)
   // No command starts before the run has a record.
   const commandTimeout = stored ? (stored.record?.options ?? RUN_DEFAULTS).commandTimeout : '0s'
   const life = lifeOf(presence, commandTimeout, clock.now(), before?.life)
-  return { life, record: stored?.record, writer: stored?.writer, requests: presence.requests }
+  return {
+    life,
+    record: stored?.record,
+    waiting: stored?.waiting?.record,
+    writer: stored?.writer,
+    requests: presence.requests,
+  }
 }
 
 export const describeSilence = ({ holder, since, endsAt }: Extract<RunLife, { since: number }>): string =>

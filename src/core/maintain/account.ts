@@ -1,0 +1,217 @@
+/**
+ * Says what has become of every node that a run has chosen. The terminal, the exit code, JSON, the report, `status`, the
+ * receipts, the history and the notifications all come from this account.
+ */
+
+import type { Node } from '../../api/builtin/node.ts'
+import {
+  accountOfLeftOut,
+  describeOutcomes,
+  IS_ANNOTATED,
+  MAX_NAMED_NODES,
+  type NodeAccount,
+} from '../../api/node-outcomes.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import type { OperationResult } from '../../api/v1alpha1/operation-result.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { plural } from '../../base/plural.ts'
+import { someOf } from '../../base/some-of.ts'
+import { nodeSaysDoNotDisrupt } from '../drain/do-not-disrupt.ts'
+import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
+import { describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
+import { failedTurns } from './failures.ts'
+import { leftCordonOf } from './left-cordon.ts'
+import { isSuspectOfRun, nodeChanges, nodesByName, nodesDownAgain, suspectsOfRun } from './node-changes.ts'
+import { staysCordoned } from './plan-run-end.ts'
+import { hasHadChange } from './receipts.ts'
+import { type CommandRecord, failureOf, isFinished, isSkipped, type RunRecord } from './record.ts'
+import { isInSelection } from './retired-nodes.ts'
+import { retirementResult } from './retirement-checks.ts'
+
+export interface Account {
+  readonly nodes: readonly NodeAccount[]
+  /** The nodes that stay cordoned, also those that an earlier run has left so. */
+  readonly cordoned: readonly string[]
+  /** The nodes that have joined the cluster since the run chose its own. */
+  readonly joined: readonly string[]
+  /** The nodes for which `--only-if` has said that they need no work. */
+  readonly unneeded: readonly string[]
+  /** The nodes that lack the change by now, and that this run is not going to take. */
+  readonly dueNext: readonly string[]
+  readonly isRetirement: boolean
+}
+
+interface Observed {
+  readonly nodes: readonly Node[]
+  readonly now: number
+  /** Whether a process is working on the run. */
+  readonly isAlive?: boolean
+  /** The nodes that the plan leaves out, if no operation has begun. */
+  readonly leftOut?: OperationResult['leftOut']
+  /** The answers of `--only-if`. Without them, a node that lacks the change is not known to be due. */
+  readonly unneeded?: readonly string[] | undefined
+}
+
+type Finding = Omit<NodeAccount, 'node' | 'time'>
+
+const left = (outcome: NodeAccount['outcome'], why?: string): Finding => omitUndefined({ outcome, isLeft: true, why })
+
+export const suspectsOf = ({ operation }: RunRecord, nodes: readonly Node[]): readonly string[] =>
+  operation?.result?.suspects ?? suspectsOfRun(nodes)
+
+/** Collects once what the findings look up, so that the account of 2,000 nodes takes linear time. */
+function factsOf(record: RunRecord, { nodes, isAlive = false, leftOut }: Observed) {
+  const { operation, cluster, options } = record
+  // A retirement repairs no node. If it has succeeded, a suspect node is from an earlier run.
+  const isRetirementDone = options.retirement !== undefined && operation?.phase === 'Succeeded'
+  const changes = nodeChanges(record, nodes)
+  return {
+    record,
+    changes,
+    byName: nodesByName(nodes),
+    vanished: new Set(
+      changes.vanished.filter((name) => !(options.retirement && isFinished(record.commands.get(name)))),
+    ),
+    suspects: new Set(isRetirementDone ? [] : suspectsOf(record, nodes)),
+    failed: new Map(failedTurns(record).map(({ node, why }) => [node, why])),
+    leftOut: new Map((leftOut ?? operation?.result?.leftOut ?? []).map((one) => [one.name, one])),
+    inProgress: new Set(isAlive ? cluster?.operation?.batch?.nodes.map(({ name }) => name) : []),
+    withOtherCommand: new Set(nodesLeftWithOtherCommand(record)),
+    dueAgain: new Set(outdatedNodes(record)),
+    downAgain: new Set(nodesDownAgain(record, nodes)),
+  }
+}
+
+type Facts = ReturnType<typeof factsOf>
+
+const EARLIER_COMMAND = 'it has had an earlier command or other arguments'
+
+function ofFinished({ withOtherCommand, downAgain }: Facts, name: string, { outcome }: CommandRecord): Finding {
+  const down = downAgain.has(name) && { why: 'it has gone down after its command' }
+  if (outcome === 'Assumed') return { outcome: 'Assumed', ...down }
+  return withOtherCommand.has(name)
+    ? { outcome: 'Outdated', why: EARLIER_COMMAND, ...down }
+    : { outcome: 'Succeeded', ...down }
+}
+
+const isUnverified = ({ retry: _runsAgain, ...command }: CommandRecord): boolean => hasSucceeded(command)
+
+export function describeUnfinished(command: CommandRecord): string {
+  if (mayStillRun(command)) return `${describeOutcome(command)}; it may still be running`
+  return describeOutcome(command) + (isUnverified(command) ? ', but the run has not seen it come back healthy' : '')
+}
+
+function ofUnfinished({ record, failed }: Facts, name: string, command: CommandRecord): Finding {
+  const why = mayStillRun(command) ? undefined : (failureOf(record, name)?.why ?? failed.get(name))
+  if (why !== undefined) return left('Failed', why)
+  return left(mayStillRun(command) || isUnverified(command) ? 'Unknown' : 'Failed', describeUnfinished(command))
+}
+
+/** Returns why Kobe could not drain the node, if that is known. */
+function obstacleOf({ blocked = {}, cluster }: RunRecord, name: string): string | undefined {
+  const wait = cluster?.jobWaits?.find((one) => one.name === name)
+  if (wait !== undefined) return `it runs a long job, for which Kobe has waited since ${wait.since}`
+  return Object.hasOwn(blocked, name) ? blocked[name] : undefined
+}
+
+function ofUntouched({ record, failed, leftOut, dueAgain }: Facts, name: string): Finding {
+  const failure = failureOf(record, name)
+  const obstacle = obstacleOf(record, name)
+  const why = failure?.why ?? failed.get(name)
+  if (why !== undefined) return left(failure?.isBlocked || obstacle ? 'Blocked' : 'Failed', why)
+  const cause = leftOut.get(name)
+  // `ofExcluded` has dealt with the nodes that the user has excluded, so this one is left whatever its word is.
+  if (cause && cause.reason !== NodeReason.WindowClosed) return { ...accountOfLeftOut(cause), isLeft: true }
+  if (obstacle !== undefined) return left('Blocked', obstacle)
+  return dueAgain.has(name) ? left('Outdated', EARLIER_COMMAND) : left('Pending')
+}
+
+/** A retirement promises empty nodes, so a skipped one that still has pods counts as left. */
+function ofExcluded({ record, leftOut, byName }: Facts, name: string): Finding | undefined {
+  const { message = 'it is named with --skip', reason } = leftOut.get(name) ?? {}
+  if (isSkipped(record, name))
+    return reason === NodeReason.DrainSkipped ? left('Skipped', message) : { outcome: 'Skipped', why: message }
+  const isAnnotated = record.options.scheduled && nodeSaysDoNotDisrupt(byName.get(name)?.metadata.annotations)
+  return isAnnotated && !record.commands.has(name) ? { outcome: 'Skipped', why: `it ${IS_ANNOTATED}` } : undefined
+}
+
+function findingOf(facts: Facts, name: string): Finding {
+  const command = facts.record.commands.get(name)
+  if (facts.vanished.has(name)) return { outcome: 'Vanished' }
+  const excluded = ofExcluded(facts, name)
+  if (excluded !== undefined) return excluded
+  if (facts.inProgress.has(name) && !isFinished(command) && !facts.failed.has(name)) return left('InProgress')
+  if (facts.suspects.has(name)) return left('Suspect', facts.failed.get(name) ?? 'its command has probably broken it')
+  if (command === undefined) return ofUntouched(facts, name)
+  return (isFinished(command) ? ofFinished : ofUnfinished)(facts, name, command)
+}
+
+/** Returns the nodes that a run which began now would choose by their receipts. Otherwise nobody would hear of them while this run is stuck. */
+function dueNow(record: RunRecord, { nodes, now, unneeded }: Observed): string[] {
+  const { options, selection } = record
+  const isByReceipts = (options.olderThan ?? options.isAppliedOnce) && selection.restart?.when !== 'Required'
+  if (!isByReceipts || unneeded === undefined) return []
+  const asOfNow = { ...record, startedAt: formatTimestamp(now) }
+  const isExcluded = ({ metadata: { name, annotations } }: Node): boolean =>
+    isSkipped(record, name) || (options.scheduled === true && nodeSaysDoNotDisrupt(annotations))
+  return nodes
+    .filter((node) => isInSelection(selection, node) && !isExcluded(node) && !hasHadChange(asOfNow, node, now))
+    .map(({ metadata }) => metadata.name)
+}
+
+/** Whether a node is cordoned by a run and stays so, or has had a command under somebody else's cordon. */
+export const isLeftCordoned = (node: Node, record: RunRecord | undefined): boolean =>
+  staysCordoned(node, record) ||
+  isSuspectOfRun(node) ||
+  leftCordonOf(node) !== undefined ||
+  (node.spec?.unschedulable === true &&
+    !record?.options.retirement &&
+    record?.commands.has(node.metadata.name) === true)
+
+export function accountOf(record: RunRecord, observed: Observed): Account {
+  const { nodes, unneeded = [] } = observed
+  const facts = factsOf(record, observed)
+  const accounts = (record.nodes ?? []).map((node) => {
+    const { endedAt } = record.commands.get(node) ?? {}
+    return omitUndefined<NodeAccount>({
+      node,
+      ...findingOf(facts, node),
+      time: endedAt && formatTimestamp(Date.parse(endedAt)),
+    })
+  })
+  const isRetirement = record.options.retirement !== undefined
+  const { joined } = isRetirement ? retirementResult(record, nodes, false) : facts.changes
+  const named = new Set([...joined, ...unneeded, ...accounts.flatMap(({ node, isLeft }) => (isLeft ? node : []))])
+  return {
+    nodes: accounts,
+    cordoned: nodes.flatMap((node) =>
+      isLeftCordoned(node, record) && !facts.inProgress.has(node.metadata.name) ? node.metadata.name : [],
+    ),
+    joined,
+    unneeded,
+    dueNext: dueNow(record, observed).filter((name) => !named.has(name)),
+    isRetirement,
+  }
+}
+
+export const doneNodes = ({ nodes }: Pick<Account, 'nodes'>): NodeAccount[] =>
+  nodes.filter(({ outcome, isLeft }) => !isLeft && outcome !== 'Skipped' && outcome !== 'Vanished')
+
+export const leftNodes = ({ nodes }: Pick<Account, 'nodes'>): NodeAccount[] => nodes.filter(({ isLeft }) => isLeft)
+
+const listed = (title: string, names: readonly string[]): string[] =>
+  names.length === 0 ? [] : [`${title}: ${someOf(names, MAX_NAMED_NODES)}`]
+
+/** Returns the sentences of an account, without the last full stop. The terminal lists the cordons itself, with their causes. */
+export function describeAccount(account: Account, { namesCordons = true } = {}): string {
+  const { nodes, cordoned, joined, unneeded, dueNext, isRetirement } = account
+  return [
+    ...(nodes.length > 0 ? [`${doneNodes(account).length} of ${plural(nodes.length, 'node')} done`] : []),
+    ...describeOutcomes(nodes),
+    ...listed(`Joined during the run, and not ${isRetirement ? 'retired' : 'maintained'}`, joined),
+    ...listed('Not needed, as --only-if says', unneeded),
+    ...listed('Due in the next run', dueNext),
+    ...listed('Still cordoned', namesCordons ? cordoned : []),
+  ].join('. ')
+}

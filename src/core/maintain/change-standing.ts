@@ -1,0 +1,61 @@
+/** Says which nodes have a change, and why each other one lacks it. */
+
+import type { Node } from '../../api/builtin/node.ts'
+import type { NodeAccount, NodeOutcome } from '../../api/node-outcomes.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { momentOf } from '../nodes/state/run-facts.ts'
+import { isSuspectOfRun } from './node-changes.ts'
+import { type Receipt, type Standing, standingOf } from './receipts.ts'
+
+export interface NodeStanding {
+  readonly name: string
+  /** `Excused` lacks the change, but is younger than the period within which it is due. */
+  readonly state: 'Done' | 'Overdue' | 'Excused'
+  readonly outcome: NodeOutcome
+  readonly succeededAt?: string
+  readonly why?: string
+  readonly receipt?: Omit<Receipt, 'command'>
+}
+
+interface Question {
+  readonly change: string
+  /** Only a success after this time counts. */
+  readonly since: number | undefined
+  /** The account of the change's unfinished run, which is newer than the receipts. */
+  readonly unfinished: readonly NodeAccount[]
+  readonly now: number
+}
+
+function whyLacking(
+  { receipt, succeededAt }: Standing,
+  open: NodeAccount | undefined,
+): Pick<NodeStanding, 'outcome' | 'why'> {
+  if (open !== undefined && open.outcome !== 'Pending') return omitUndefined({ outcome: open.outcome, why: open.why })
+  if (receipt !== undefined && receipt.outcome !== 'Succeeded' && receipt.outcome !== 'Assumed')
+    return omitUndefined({ outcome: receipt.outcome, why: receipt.cause })
+  return {
+    outcome: 'Pending',
+    why: succeededAt === undefined ? 'it has had no successful turn' : 'its last success is too old',
+  }
+}
+
+function standingIn(node: Node, open: NodeAccount | undefined, { change, since, now }: Question): NodeStanding {
+  const { name, creationTimestamp } = node.metadata
+  const standing = standingOf(node, change, since ?? 0, now)
+  const { succeededAt, receipt: stored } = standing
+  const receipt = stored && omitUndefined<Receipt>({ ...stored, command: undefined })
+  const known = { name, succeededAt, receipt }
+  const isWithdrawn = open?.outcome === 'Outdated' || (open?.outcome === 'Suspect' && isSuspectOfRun(node))
+  if (standing.hasChange && !isWithdrawn)
+    return omitUndefined({ ...known, state: 'Done', outcome: stored?.outcome ?? 'Succeeded', why: stored?.cause })
+  const { outcome, why } = whyLacking(standing, open)
+  if (since === undefined || momentOf(creationTimestamp, 0) <= since)
+    return omitUndefined({ ...known, state: 'Overdue', outcome, why })
+  const causes = [why ?? [], 'the node is younger than --older-than'].flat().join('; ')
+  return omitUndefined({ ...known, state: 'Excused', outcome, why: causes })
+}
+
+export function standingsOf(nodes: readonly Node[], question: Question): NodeStanding[] {
+  const left = new Map(question.unfinished.flatMap((one) => (one.isLeft ? [[one.node, one] as const] : [])))
+  return nodes.map((node) => standingIn(node, left.get(node.metadata.name), question))
+}

@@ -1,0 +1,96 @@
+/** Defines the history of a cluster's runs, which outlasts their records, their pods and their nodes. It has no argument of a command. */
+
+import type { Node } from '../../api/builtin/node.ts'
+import type { NodeAccount } from '../../api/node-outcomes.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { type Account, doneNodes } from './account.ts'
+import { receiptsOf } from './receipts.ts'
+import { changeOf, isProven, type RunRecord, verbOf } from './record.ts'
+import type { Verdict } from './verdict.ts'
+
+export interface HistoryEntry {
+  readonly run: string
+  readonly command: 'maintain' | 'retire'
+  /** It is absent for a retirement. */
+  readonly change?: string
+  readonly reason?: string
+  readonly users: readonly string[]
+  readonly startedAt: string
+  /** When the run's last part ended. A run that is resumed replaces its entry. */
+  readonly endedAt: string
+  /** `Killed` means that its process ended without a result. */
+  readonly verdict: Verdict['event'] | 'Aborted' | 'Killed'
+  /** `Proven` if a moved pod has passed its soak since each part of the run changed its first node. It is absent if no node is done. */
+  readonly proof?: 'Proven' | 'NotProven'
+  /** The names of the user's checks that a successful operation had to pass. */
+  readonly checks?: readonly string[]
+  readonly overrides: readonly string[]
+  readonly nodes: readonly Pick<NodeAccount, 'node' | 'outcome' | 'why' | 'time'>[]
+}
+
+export interface History {
+  /** Every run that has ended since this time has an entry, unless it lacked the right to write one. */
+  readonly completeSince: string
+  /** The entries, in the order of their ends. */
+  readonly runs: readonly HistoryEntry[]
+}
+
+const MAX_CAUSE = 200
+
+export function historyEntryOf(
+  record: RunRecord,
+  account: Account,
+  verdict: HistoryEntry['verdict'],
+  now: number,
+): HistoryEntry {
+  const { id, startedAt, options, parts = [], commands, operation } = record
+  const done = doneNodes(account).flatMap(({ node }) => commands.get(node) ?? [])
+  const proof = done.every((command) => isProven(record, command)) ? 'Proven' : 'NotProven'
+  return omitUndefined<HistoryEntry>({
+    run: id,
+    command: verbOf(record),
+    change: options.retirement ? undefined : changeOf(options),
+    reason: options.reason,
+    users: [...new Set(parts.map(({ user }) => user))],
+    startedAt,
+    endedAt: formatTimestamp(now),
+    verdict,
+    proof: done.length === 0 ? undefined : proof,
+    checks: operation?.result?.judgedBy,
+    overrides: [...new Set(parts.flatMap(({ overrides }) => overrides?.join(' ') ?? []))],
+    nodes: account.nodes.map(({ node, outcome, why, time }) =>
+      omitUndefined({ node, outcome, why: why?.slice(0, MAX_CAUSE), time }),
+    ),
+  })
+}
+
+/** A record keeps only its latest parts, so the users and overrides of the former entry are kept. */
+export function withEntry(history: History | undefined, entry: HistoryEntry): History {
+  const { completeSince = entry.startedAt, runs = [] } = history ?? {}
+  const former = runs.find(({ run }) => run === entry.run)
+  const all = (field: 'users' | 'overrides'): string[] => [...new Set([...(former?.[field] ?? []), ...entry[field]])]
+  const merged = { ...entry, users: all('users'), overrides: all('overrides') }
+  return { completeSince, runs: [...runs.filter((one) => one !== former), merged] }
+}
+
+/** Returns the history without the oldest twentieth of its entries. */
+export function withoutOldest({ completeSince, runs }: History): History {
+  const count = Math.ceil(runs.length / 20)
+  return { completeSince: runs[count - 1]?.endedAt ?? completeSince, runs: runs.slice(count) }
+}
+
+/**
+ * Returns the runs that the nodes remember and the history lacks, with the time of their last turn. Such a run had no
+ * right to write the history. `unfinished` are the runs that have not ended yet.
+ */
+export function missingRuns(
+  { completeSince, runs }: History,
+  nodes: readonly Node[],
+  unfinished: readonly string[],
+): { run: string; time: string }[] {
+  const known = new Set([...runs.map(({ run }) => run), ...unfinished])
+  const receipts = nodes.flatMap(receiptsOf).filter(({ run, time }) => !known.has(run) && time > completeSince)
+  const latest = new Map(receipts.toSorted((a, b) => a.time.localeCompare(b.time)).map(({ run, time }) => [run, time]))
+  return [...latest].map(([run, time]) => ({ run, time }))
+}

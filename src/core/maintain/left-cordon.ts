@@ -1,0 +1,46 @@
+/**
+ * Tracks the cordons that outlast their run. Such a cordon belongs to a change: it counts as somebody else's for every
+ * other change, and the next run of its own change takes it over, and lifts it after a success.
+ */
+
+import type { Node } from '../../api/builtin/node.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { Annotation, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import { currentBootId, isSuspectOfRun } from './node-changes.ts'
+import { receiptFor } from './receipts.ts'
+import { type CommandRecord, changeOf, isFinished, isSameChange, type RunRecord, wayOfRun } from './record.ts'
+
+/** Returns the change for which Kobe has left the node cordoned. An operator that has cordoned the node since owns that cordon. */
+export function leftCordonOf({ metadata: { annotations = {} }, spec }: Node): string | undefined {
+  return spec?.unschedulable && annotations[Annotation.cordonedBy] === undefined
+    ? annotations[Annotation.cordonedFor]
+    : undefined
+}
+
+/** A suspect node has rules of its own, which also lift its cordon. */
+const isLeftFor = ({ options }: RunRecord, node: Node): boolean =>
+  wayOfRun(options) === 'Maintain' && !isSuspectOfRun(node) && isSameChange(leftCordonOf(node) ?? '', changeOf(options))
+
+/** Returns the record in which the planned nodes with such a cordon are like those whose command has failed in this run. */
+export function withLeftCordons(record: RunRecord, nodes: readonly Node[], planned: ReadonlySet<string>): RunRecord {
+  const inherited = nodes.flatMap((node): [string, CommandRecord][] => {
+    const { name } = node.metadata
+    if (!isLeftFor(record, node) || !planned.has(name) || record.commands.has(name) || !hasReadyCondition(node))
+      return []
+    const startedAt = receiptFor(node, changeOf(record.options))?.time ?? record.startedAt
+    return [[name, { startedAt, bootId: currentBootId(node), outcome: 'Inherited', retry: true }]]
+  })
+  return inherited.length === 0 ? record : { ...record, commands: new Map([...record.commands, ...inherited]) }
+}
+
+/** Returns the annotations with which the run takes over the cordon of a node whose command it has yet to finish. */
+export function takeOverCordon(record: RunRecord, node: Node): Record<string, string | null> | undefined {
+  const command = record.commands.get(node.metadata.name)
+  if (command === undefined || isFinished(command) || !isLeftFor(record, node)) return undefined
+  return {
+    [Annotation.cordonedFor]: null,
+    [Annotation.excludedFor]: null,
+    [Annotation.maintenanceCordon]: OPERATOR_NAME,
+    [Annotation.maintenanceBootId]: command.bootId,
+  }
+}

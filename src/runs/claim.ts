@@ -1,0 +1,69 @@
+/** Turns a plan into a run that the cluster has: after the user's confirmation, it takes the lock and stores the record. */
+
+import type { Node } from '../api/builtin/node.ts'
+import { hasReadyCondition } from '../api/node-facts.ts'
+import { accountOf } from '../core/maintain/account.ts'
+import { outdatedNodes } from '../core/maintain/changed-command.ts'
+import { completePlan } from '../core/maintain/complete-plan.ts'
+import { refusal } from '../core/maintain/maintain-request.ts'
+import { plannedNodes } from '../core/maintain/next-night.ts'
+import { nodesByName } from '../core/maintain/node-changes.ts'
+import { refuseUnfinished } from '../core/maintain/prepare.ts'
+import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
+import type { Run } from './follow-run.ts'
+import { keepHistory } from './history-store.ts'
+import { hasTraces, listNodes, releaseNodes, reopenNodes, takeOverCordons } from './node-marks.ts'
+import { type Found, readRun } from './run-store.ts'
+import { refuseFrozen, type Session, takeLock, unreleasedError, withRetries } from './session.ts'
+
+export function requireAccepted({ refused }: RolloutPlan): void {
+  if (refused !== undefined)
+    throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
+}
+
+type Claiming = Session & Found & Pick<Run, 'store' | 'checks'>
+
+/** The per-node checks are tried on a Ready node. They may start a pod, so this happens only after the user has confirmed. */
+async function requireFreshStart(session: Claiming, plan: RolloutPlan, nodes: readonly Node[]): Promise<void> {
+  const byName = nodesByName(nodes)
+  await session.checks.requireWorkingNodeChecks(
+    plannedNodes(plan)
+      .flatMap((name) => byName.get(name) ?? [])
+      .find(hasReadyCondition),
+  )
+  await takeLock(session)
+  if (session.overtaken === undefined) refuseUnfinished(await readRun(session.cluster.client))
+}
+
+/** Leaves what the run before this part had no chance to: the entry of a killed part in the history, and its cordons to its change. */
+async function settleFormerRun(session: Claiming, nodes: readonly Node[]): Promise<void> {
+  const { cluster, stored, overtaken } = session
+  const now = cluster.clock.now()
+  const { record } = stored ?? overtaken ?? {}
+  if (record === undefined) return
+  if (record.parts?.at(-1)?.ended === undefined)
+    await keepHistory(session, record, accountOf(record, { nodes, now }), 'Killed')
+  if (overtaken === undefined) return
+  const refused = await withRetries(session, async () =>
+    releaseNodes(cluster.client, await listNodes(cluster.client), { record, isFinal: false, yields: true, now }),
+  )
+  if (refused.length > 0) throw unreleasedError(session, refused)
+}
+
+export async function claim(session: Claiming, plan: RolloutPlan, nodes: readonly Node[]): Promise<void> {
+  const { caller, request, cluster, store } = session
+  await caller.confirm({ plan })
+  if (request.mode === 'start') await requireFreshStart(session, plan, nodes)
+  // The plan is checked again with fresh nodes, because a Kobe operator may have begun its own operation while the user was being asked.
+  const fresh = await listNodes(cluster.client)
+  const overtaken = session.overtaken?.record
+  requireAccepted(
+    completePlan({ plan, request, record: store.record, nodes: fresh, traced: fresh.filter(hasTraces), overtaken }),
+  )
+  caller.cancel.throwIfAborted()
+  refuseFrozen(session.lock.requests)
+  await settleFormerRun(session, fresh)
+  await store.save()
+  await takeOverCordons(cluster.client, store.record, fresh)
+  await reopenNodes(cluster.client, [...request.retry, ...outdatedNodes(store.record)])
+}

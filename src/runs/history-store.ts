@@ -1,0 +1,84 @@
+/** Stores the history of a cluster's runs in one ConfigMap of that cluster. */
+
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
+import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
+import { errorMessage } from '../base/error-message.ts'
+import type { Account } from '../core/maintain/account.ts'
+import { type History, type HistoryEntry, historyEntryOf, withEntry, withoutOldest } from '../core/maintain/history.ts'
+import { RunError } from '../core/maintain/maintain-request.ts'
+import { RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { isKubeError } from '../kube/errors.ts'
+import { getIfPresent } from '../kube/get-if-present.ts'
+import { GRANT_RIGHTS } from './require-rights.ts'
+import type { Session } from './session.ts'
+
+/** @internal */
+export const HISTORY_OBJECT = { namespace: RUN_OBJECT.namespace, name: `${RUN_OBJECT.name}-history` }
+const KEY = 'history.v1.json.br'
+/** The limit of the text in base64. It leaves room for the object's metadata within 512 KiB. */
+const MAX_PACKED_BYTES = 508 * 1024
+const MAX_JSON_BYTES = 64 << 20
+const MAX_ATTEMPTS = 5
+
+/**
+ * Every night repeats the names of the nodes. Unlike gzip, Brotli looks back far enough to find them in a large cluster.
+ * @internal
+ */
+export function packHistory(history: History): Record<string, string> {
+  const json = JSON.stringify(history)
+  const packed = brotliCompressSync(json, { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } }).toString('base64')
+  const fits = packed.length <= MAX_PACKED_BYTES && json.length <= MAX_JSON_BYTES / 4
+  return fits ? { [KEY]: packed } : packHistory(withoutOldest(history))
+}
+
+function unpack({ binaryData }: ConfigMap): History {
+  try {
+    const packed = Buffer.from(binaryData?.[KEY] ?? '', 'base64')
+    return JSON.parse(brotliDecompressSync(packed, { maxOutputLength: MAX_JSON_BYTES }).toString())
+  } catch (error) {
+    const { namespace, name } = HISTORY_OBJECT
+    throw new RunError('Failed', `the ConfigMap ${namespace}/${name} cannot be read`, {
+      why: `it was edited, or is from another version of Kobe: ${errorMessage(error)}`,
+      fix: 'restore it from a backup, or delete it to begin a new history',
+    })
+  }
+}
+
+/** @throws KubeError if the request fails, and RunError if the history is damaged */
+export async function readHistory(client: KubeClient): Promise<History | undefined> {
+  const object = await getIfPresent(client, CONFIG_MAPS, HISTORY_OBJECT)
+  return object && unpack(object)
+}
+
+/** @internal */
+export async function addToHistory(client: KubeClient, entry: HistoryEntry, attempts = MAX_ATTEMPTS): Promise<void> {
+  try {
+    const object = await getIfPresent(client, CONFIG_MAPS, HISTORY_OBJECT)
+    const binaryData = packHistory(withEntry(object && unpack(object), entry))
+    await client[object ? 'replace' : 'create'](CONFIG_MAPS, {
+      metadata: object?.metadata ?? HISTORY_OBJECT,
+      binaryData,
+    })
+  } catch (error) {
+    if (attempts <= 1 || !isKubeError(error) || isKubeError(error, 'Forbidden')) throw error
+    await addToHistory(client, entry, attempts - 1)
+  }
+}
+
+/** Adds the run to the history. A failure is only a warning, because the roles of an earlier release lack that right. */
+export async function keepHistory(
+  { cluster, caller }: Session,
+  record: RunRecord,
+  account: Account,
+  verdict: HistoryEntry['verdict'],
+): Promise<void> {
+  if (record.options.drill) return
+  try {
+    await addToHistory(cluster.client, historyEntryOf(record, account, verdict, cluster.clock.now()))
+  } catch (error) {
+    if (!isKubeError(error) && !(error instanceof RunError)) throw error
+    const fix = error instanceof RunError ? error.advice.fix : isKubeError(error, 'Forbidden') && GRANT_RIGHTS
+    caller.say('Warning', `warning: the history lacks ${record.id}: ${[error.message, fix].filter(Boolean).join('; ')}`)
+  }
+}
