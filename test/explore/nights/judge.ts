@@ -24,6 +24,41 @@ const hasBeaten = (night: Night): boolean => bodiesOf(night, 'heartbeat').length
 const hasPaged = (night: Night): boolean => bodiesOf(night, 'pagerduty').some((body) => body.event_action === 'trigger')
 const isBeforeFaults = ({ faults }: Month, index: number): boolean => faults.every(({ from }) => index < from)
 
+/** Returns the nodes that a message lists after a word, as in `Failed: a, b`. */
+const namedAs = (message: string, words: string): string[] =>
+  [...message.matchAll(new RegExp(`(?:${words}): ((?:worker-\\w+(?:, )?)+)`, 'g'))].flatMap(([, names]) =>
+    names!.split(', '),
+  )
+
+/** Compares what the last message and the history say of single nodes with what has happened to them. */
+function untruthsAboutNodes(night: Night, nights: readonly Night[]): (string | false)[] {
+  const last = bodiesOf(night, 'webhook').findLast(({ event }) => event !== 'Started')
+  const message: string = last?.message ?? ''
+  const failed = night.commands.flatMap(({ node, hasSucceeded }) => (hasSucceeded === false ? node : []))
+  const hidden = failed.filter((node) => !namedAs(message, 'Failed|Unknown|Suspect').includes(node))
+  const belittled = namedAs(message, 'Pending|Blocked|Skipped').filter((node) => night.claimed.includes(node))
+  const unnamed = night.cordoned.filter((node) => !namedAs(message, 'Still cordoned').includes(node))
+  const commands = nights.flatMap((one) => one.commands).filter(({ hasSucceeded }) => hasSucceeded)
+  const successes = night.history
+    .filter(({ change }) => change === 'scheduled')
+    .flatMap(({ nodes }) => nodes.filter(({ outcome }) => outcome === 'Succeeded'))
+  const isOf = (command: Night['commands'][number], { node, time = '' }: (typeof successes)[number]): boolean =>
+    command.node === node && Math.abs(command.at + COMMAND_MS - Date.parse(time)) < 5_000
+  const invented = successes.filter((one) => !commands.some((command) => isOf(command, one)))
+  const unrecorded = night.commands.filter(
+    (one) => night.claimed.includes(one.node) && !successes.some((s) => isOf(one, s)),
+  )
+  const hasEnded = night.exit !== 'Killed'
+  return [
+    hasEnded && hidden.length > 0 && `the command has failed on ${hidden}, and the message does not say so`,
+    belittled.length > 0 && `${belittled} are patched, and the message says otherwise`,
+    last !== undefined && unnamed.length > 0 && `${unnamed} stay cordoned, and the message does not say so`,
+    invented.length > 0 &&
+      `the history has a success of ${invented.map(({ node }) => node)} that no command has earned`,
+    hasEnded && unrecorded.length > 0 && `the history lacks the success of ${unrecorded.map(({ node }) => node)}`,
+  ]
+}
+
 const truth: Rule = (night, index, nights) => {
   const patched = patchedIn(night)
   // N55 speaks of the chosen nodes. One that becomes due or is rebuilt during an unfinished run may wait for the next run.
@@ -61,6 +96,10 @@ const truth: Rule = (night, index, nights) => {
       'it exits with 9, and tells chat nothing',
     unearned.length > 0 && `${unearned} claim a success that no command has earned`,
     unclaimed.length > 0 && `${unclaimed} are patched, and do not say so`,
+    ...untruthsAboutNodes(night, nights),
+    night.urgent?.exit === 'Ok' &&
+      night.urgent.lacking.length > 0 &&
+      `the urgent change exits with 0, but ${night.urgent.lacking} lack it`,
   ]
 }
 
@@ -89,6 +128,8 @@ const noHarm: Rule = ({ opens, commands, drains }, index, nights) => {
 
 const progress: Rule = (night, index, nights, month) => {
   const deadline = index + Math.ceil(night.due.length / Math.ceil(WINDOW_MS / COMMAND_MS)) + 2
+  if (isBeforeFaults(month, index) && night.urgent?.lacking.length)
+    return [`the urgent change ends as ${night.urgent.exit}`]
   if (deadline > nights.length || !isBeforeFaults(month, deadline - 1)) return []
   const patched = nights.slice(index, deadline).flatMap(patchedIn)
   const left = night.due.filter((node) => !patched.includes(node))

@@ -4,19 +4,23 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { DAY_MS } from '../../../src/base/day.ts'
+import type { HistoryEntry } from '../../../src/core/maintain/history.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import { readHistory } from '../../../src/runs/history-store.ts'
 import { updateLease } from '../../../src/runs/run-lock.ts'
 import { type RunWorld, runVirtually } from '../../support/harness/virtual-run.ts'
 import type { Cell } from '../../support/safeguards/cell.ts'
 import { deployment } from '../../support/safeguards/hazard.ts'
 import { runCell } from '../../support/safeguards/run-cell.ts'
 import { WAYS } from '../../support/safeguards/ways.ts'
-import type { Stored } from '../clusters/api-server.ts'
+import { isPoweredOff, type Stored } from '../clusters/api-server.ts'
 import { type Fault, type Month, NIGHTS, OLDER_THAN_DAYS } from './month.ts'
 
 const OPENS_MS = 3 * 3_600_000
 export const WINDOW_MS = 120_000
 export const COMMAND_MS = 40_000
+/** How long after the opening of the window it is noon. */
+const NOON_MS = 9 * 3_600_000
 const LATE_MS = 30 * 60_000
 const SETTLING_MS = 70_000
 const CHANNELS = { webhook: 'webhook', heartbeat: 'webhook', slack: 'slack', pagerduty: 'pagerDuty' } as const
@@ -34,6 +38,11 @@ export interface Night {
   exit: string
   /** The nodes that claim a success from this night, once it is over. */
   claimed: readonly string[]
+  /** The nodes that are cordoned when the night is over, and the history at that time. */
+  cordoned: readonly string[]
+  history: readonly HistoryEntry[]
+  /** What a person has done at the following noon. `lacking` are the machines that have not had the urgent change after that. */
+  urgent?: { exit: string; lacking: readonly string[] }
 }
 
 interface Life {
@@ -42,6 +51,8 @@ interface Life {
   readonly month: Month
   /** When each machine last had a patch. Kobe never reads this. */
   readonly patchedAt: Map<string, number>
+  /** The machines that have had the urgent change. */
+  readonly fixed: Set<string>
 }
 
 const namesOf = ({ api }: Cell): string[] => api.all(NODES).map(({ metadata }) => metadata.name)
@@ -50,7 +61,7 @@ function markPods(cell: Cell, app: string, metadata: object): void {
   for (const pod of cell.pods(app)) cell.api.patch(PODS, pod.metadata, { metadata })
 }
 
-function rebuild({ cell, patchedAt }: Life, name: string): void {
+function rebuild({ cell, patchedAt, fixed }: Life, name: string): void {
   const { metadata, spec, status } = cell.node(name)
   const own = Object.entries(metadata.annotations).filter(([key]) => key.startsWith('sim.'))
   const annotations = Object.fromEntries(own.filter(([key]) => key !== NODE_ANNOTATIONS.noImage))
@@ -58,6 +69,7 @@ function rebuild({ cell, patchedAt }: Life, name: string): void {
   cell.api.delete(NODES, { name })
   cell.api.create(NODES, { metadata: { name, annotations, labels }, spec: { providerID: spec.providerID }, status })
   patchedAt.delete(name)
+  fixed.delete(name)
 }
 
 /** Begins or ends a fault that lies in the cluster. The others lie in the run, or in its command. */
@@ -124,17 +136,36 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
     const { outcome, time } = JSON.parse(cell.node(name).metadata.annotations[Annotation.lastMaintenance] ?? '{}')
     return outcome === 'Succeeded' && Date.parse(time) >= night.opens
   })
+  night.cordoned = namesOf(cell).filter((name) => cell.node(name).spec.unschedulable)
+  night.history = (await readHistory(cell.api.client()))?.runs ?? []
+}
+
+async function applyUrgentChange({ world, cell, fixed }: Life, night: Night): Promise<void> {
+  await cell.clock.skip(night.opens + NOON_MS - SETTLING_MS - cell.clock.now())
+  await cell.clock.advance(SETTLING_MS)
+  const { error } = await runVirtually(world, {
+    options: { change: 'urgent', isAppliedOnce: true, soak: '5s', nodeTimeout: '3m', jobTimeout: '2m' },
+    script: 'fix',
+    assumeDone: [],
+    async command(node) {
+      await cell.clock.after(COMMAND_MS)
+      if (isPoweredOff(cell.node(node))) return 1
+      return fixed.add(node) && 0
+    },
+  })
+  night.urgent = { exit: error?.kind ?? 'Ok', lacking: namesOf(cell).filter((name) => !fixed.has(name)) }
 }
 
 async function liveNights(life: Life): Promise<Night[]> {
   const { cell, month, patchedAt } = life
   const { clock } = cell
   const nights: Night[] = []
+  let isPersonAtWork = false
   cell.api.listeners.push(({ object, old }) => {
     const { name } = object.metadata
     const isCordoned = object.kind === 'Node' && old && !old.spec.unschedulable && object.spec.unschedulable
     const isSuspect = Annotation.suspectedBy in (object.metadata.annotations ?? {})
-    if (isCordoned && !isSuspect) nights.at(-1)?.drains.push({ node: name, at: clock.now() })
+    if (isCordoned && !isSuspect && !isPersonAtWork) nights.at(-1)?.drains.push({ node: name, at: clock.now() })
   })
   const firstOpening = Math.ceil(clock.now() / DAY_MS) * DAY_MS + OPENS_MS
   for (let index = 0; index < NIGHTS; index++) {
@@ -144,8 +175,21 @@ async function liveNights(life: Life): Promise<Night[]> {
       await switchFault(life, fault, index === fault.from)
     await clock.advance(opens - clock.now())
     const due = namesOf(cell).filter((name) => (patchedAt.get(name) ?? 0) <= opens - OLDER_THAN_DAYS * DAY_MS)
-    nights.push({ opens, due, commands: [], drains: [], messages: [], exit: 'Killed', claimed: [] })
+    nights.push({
+      opens,
+      due,
+      commands: [],
+      drains: [],
+      messages: [],
+      exit: 'Killed',
+      claimed: [],
+      cordoned: [],
+      history: [],
+    })
     await liveNight(life, index, nights.at(-1)!)
+    isPersonAtWork = index >= (month.urgentFrom ?? NIGHTS) && nights.every(({ urgent }) => urgent?.exit !== 'Ok')
+    if (isPersonAtWork) await applyUrgentChange(life, nights.at(-1)!)
+    isPersonAtWork = false
   }
   return nights
 }
@@ -161,7 +205,7 @@ export async function liveMonth(month: Month): Promise<Night[]> {
       ...WAYS.maintain,
       async run(world, cell) {
         world.stopOperator()
-        nights = await liveNights({ world, cell, month, patchedAt: new Map() })
+        nights = await liveNights({ world, cell, month, patchedAt: new Map(), fixed: new Set() })
         return { phase: 'Failed' }
       },
     },

@@ -26,6 +26,8 @@ export interface Month {
   readonly workers: number
   readonly maxFailed: number
   readonly faults: readonly Fault[]
+  /** The day from which a person applies an urgent change, each noon until that succeeds. It is no fault. */
+  readonly urgentFrom?: number | undefined
 }
 
 export function generateMonth(seed: number): Month {
@@ -41,5 +43,5 @@ export function generateMonth(seed: number): Month {
     const length = (LASTING as readonly string[]).includes(kind) ? 1 + below(NIGHTS) : 1
     return { kind, node: `worker-${1 + below(workers)}`, from, to: from + length, seconds: 2 + below(110) }
   })
-  return { seed, workers, maxFailed: below(3), faults }
+  return { seed, workers, maxFailed: below(3), faults, urgentFrom: below(2) === 0 ? below(NIGHTS - 2) : undefined }
 }

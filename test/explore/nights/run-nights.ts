@@ -10,12 +10,12 @@ interface Options {
   readonly json: boolean
 }
 
-function describeNight({ due, commands, exit, messages }: Night, index: number): string {
+function describeNight({ due, commands, exit, messages, urgent }: Night, index: number): string {
   const ran = commands.map(({ node, hasSucceeded }) => (hasSucceeded ? node : `${node} (failed)`))
   const told = messages.map(
     ({ channel, body }) => `\n      ${channel}: ${body.text ?? body.event ?? body.event_action ?? ''}`,
   )
-  return `  night ${index}: due ${due.join(' ') || 'none'}; ran on ${ran.join(' ') || 'none'}; ${exit}${told.join('')}`
+  return `  night ${index}: due ${due.join(' ') || 'none'}; ran on ${ran.join(' ') || 'none'}; ${exit}${told.join('')}${urgent ? `\n      urgent change: ${urgent.exit}` : ''}`
 }
 
 export async function runNights({ seeds, trace, json }: Options): Promise<number> {

@@ -1,20 +1,16 @@
 /** Generated months of unattended patching. `npm run explore -- nights --seed N --seeds 1 --trace` follows one of them. */
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { judgeNights, RULES } from '../../explore/nights/judge.ts'
 import { liveMonth, type Night } from '../../explore/nights/live-month.ts'
 import { generateMonth } from '../../explore/nights/month.ts'
+import { NODE, ROOT } from '../../support/run.ts'
 
-/**
- * In this month the first night is killed during a command, so every later one is refused and pages somebody. Its messages do
- * not name the nodes that become due meanwhile, and the heartbeat has never been called.
- */
-const KNOWN_VIOLATIONS: Record<number, readonly string[]> = { 14: ['NoSilence'] }
-
-test.for(Array.from({ length: 20 }, (_, at) => at + 1))('the month of seed %i has no new violation', async (seed) => {
+test.for(Array.from({ length: 20 }, (_, at) => at + 1))('the month of seed %i has no violation', async (seed) => {
   const month = generateMonth(seed)
-  const violations = judgeNights(month, await liveMonth(month))
-  const rules = new Set(violations.map(({ rule }) => rule))
-  expect([...rules], JSON.stringify(violations)).toEqual(KNOWN_VIOLATIONS[seed] ?? [])
+  expect(judgeNights(month, await liveMonth(month))).toEqual([])
 })
 
 test.each([
@@ -28,22 +24,7 @@ test.each([
   expect([last('pagerduty').event_action, last('heartbeat')]).toEqual(['trigger', undefined])
 })
 
-const withoutWork = (night: Night): Night => ({ ...night, commands: [], claimed: [] })
-
-/** Each of these falsifies the nights of a sound month. */
-const FALSIFIED: Record<(typeof RULES)[number], (night: Night) => Night> = {
-  Truth: (night) => ({ ...night, claimed: night.due }),
-  NoSilence: (night) => ({ ...withoutWork(night), due: ['worker-1'], messages: [] }),
-  NoHarm: (night) => ({ ...night, drains: [{ node: 'worker-1', at: night.opens - 1 }] }),
-  Progress: withoutWork,
-  NoFalseAlarm: (night) => ({ ...night, messages: [] }),
-}
-
-test('each rule can fail', async () => {
-  const month = { seed: 0, workers: 5, maxFailed: 0, faults: [] }
-  const nights = await liveMonth(month)
-  const tripped = RULES.filter((rule) =>
-    judgeNights(month, nights.map(FALSIFIED[rule])).some((one) => one.rule === rule),
-  )
-  expect([judgeNights(month, nights), tripped]).toEqual([[], RULES])
+test.for(RULES)('a planted defect trips the rule %s', async (rule) => {
+  const { stdout } = await promisify(execFile)(NODE, [join(ROOT, 'test/explore/nights/with-defect.ts'), rule])
+  expect(JSON.parse(stdout).seedsThatViolate[rule]).toBe(1)
 })

@@ -1,0 +1,45 @@
+/** Defects to plant in a scheduled run. Each trips one rule of the judge of the nights, in the month of the seed in `worlds`. */
+import type { PlantedDefect } from './planted-defect.ts'
+
+export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
+  {
+    name: 'a run that its window ends says that it has succeeded',
+    breaks: 'Truth',
+    file: 'src/core/maintain/verdict.ts',
+    find: 'if (left.length > 0) return judgeLeft(end, left)',
+    replace: '',
+    worlds: ['6'],
+  },
+  {
+    name: 'a stuck run does not name the nodes that have become due',
+    breaks: 'NoSilence',
+    file: 'src/core/maintain/account.ts',
+    find: "...listed('Due in the next run', dueNext),",
+    replace: '',
+    worlds: ['14'],
+  },
+  {
+    name: 'the end of the window stops nothing',
+    breaks: 'NoHarm',
+    file: 'src/runs/session.ts',
+    find: '{ until: next.end, endsWithWindow: true }',
+    replace: '{ until }',
+    worlds: ['6'],
+  },
+  {
+    name: 'a success counts for ever',
+    breaks: 'Progress',
+    file: 'src/core/maintain/receipts.ts',
+    find: 'olderThan === undefined ? 0 :',
+    replace: 'true ? 0 :',
+    worlds: ['6'],
+  },
+  {
+    name: 'a night that its window ends pages somebody',
+    breaks: 'NoFalseAlarm',
+    file: 'src/core/maintain/verdict.ts',
+    find: 'finished > 0 || (hasFailed && !isScheduled)',
+    replace: 'hasFailed && !isScheduled',
+    worlds: ['6'],
+  },
+]
