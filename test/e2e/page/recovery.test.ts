@@ -214,6 +214,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
         await Promise.all([tab, viewerTab].map((one) => one.see(text)))
         await look(`${picture}-${view.replace('/', '-')}`)
         expect(await timesShown(text)).toBe(1)
+        expect(await timesShown('It went down while Kobe worked on worker-1.')).toBe(1)
       }
     }
     await seeEverywhere('Down: Deployment default/solo, for', 'down')
