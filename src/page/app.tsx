@@ -1,11 +1,12 @@
 import { useEffect, useRef } from 'preact/hooks'
-import { outage } from './live.ts'
+import { outage, useOverview } from './live.ts'
 import { closeDialog, OpenDialog } from './parts/dialog.tsx'
 import { Icon, Logo } from './parts/icon.tsx'
 import { Empty, Notice, View } from './parts/layout.tsx'
 import { Toast } from './parts/toast.tsx'
 import { route } from './route.ts'
 import { logOut, session } from './session.ts'
+import { momentOf, now } from './time.ts'
 import { Cluster } from './views/cluster.tsx'
 import { Clusters } from './views/clusters.tsx'
 import { Events } from './views/events.tsx'
@@ -50,6 +51,12 @@ function Section({ section, name }: { section: string; name: string }) {
   if (section === 'operations' && name) return <Report name={name} />
   if (section === 'leases') return <Leases />
   if (section === 'events') return <Events />
+  return <NotFound />
+}
+
+function NotFound() {
+  // This view needs no data, but without a stream the header could not tell whether Kobe answers.
+  useOverview({ collections: 'clusters' })
   return (
     <View title="Not found">
       <Empty title="There is no such view">
@@ -60,9 +67,12 @@ function Section({ section, name }: { section: string; name: string }) {
 }
 
 const Outage = () => (
-  <div role="status">
+  <div class="outage" role="status">
     {outage.value && (
-      <Notice tone="warn">{outage.value} What you see may be out of date. The page keeps trying to connect.</Notice>
+      <Notice tone="warn">
+        {outage.value} What you see may be out of date, and its times stopped at {momentOf(now.value)}. The page keeps
+        trying to connect.
+      </Notice>
     )}
   </div>
 )

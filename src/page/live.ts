@@ -1,12 +1,13 @@
 /** Keeps the data of a view up to date over one server-sent event stream, which is reopened whenever it ends. */
-import { signal } from '@preact/signals'
+import { effect, signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { compareNaturally } from '../base/compare-naturally.ts'
 import { errorMessage } from '../base/error-message.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { createEventParser } from '../client/event-parser.ts'
 import type { Answer, Input } from '../client/operations.ts'
 import { send } from './session.ts'
-import { setServerTime } from './time.ts'
+import { setClockRunning, setServerTime } from './time.ts'
 
 export type Overview = Answer<'getOverview'>
 export type Item<C extends keyof Overview> = NonNullable<Overview[C]>[number]
@@ -14,6 +15,8 @@ type Query = Input<'watchOverview'>['query']
 
 /** Why the view is not up to date; undefined while it is. */
 export const outage = signal<string | undefined>(undefined)
+// Times that counted on would make old data look live, and would claim that a step or an outage still lasts.
+effect(() => setClockRunning(outage.value === undefined))
 
 /** The silence after which the stream counts as broken. The server sends something every 15 s. */
 const SILENCE_MS = 40_000
@@ -26,7 +29,7 @@ document.addEventListener('visibilitychange', () => {
 
 /**
  * Returns the live collections that `query` asks for. A collection is undefined until it has arrived. Events are sorted
- * newest first, and other items by name.
+ * newest first, and other items by name. Every view has to call this, because only the stream keeps `outage` true.
  */
 export function useOverview(query: Query): Overview {
   const [overview, setOverview] = useState<Overview>({})
@@ -43,7 +46,8 @@ export function useOverview(query: Query): Overview {
 
 /**
  * Polls data that the stream does not carry, while the tab is visible. It calls `read` at once, whenever `version`
- * changes, and again after the delay that `pauseMs` returns, if it returns one. A failed read is retried after 5 s.
+ * changes or the connection returns, and again after the delay that `pauseMs` returns, if it returns one. A failed read
+ * is retried after 5 s. Its problem is not returned while `outage` already says the same.
  */
 export function usePolled<T>(
   read: () => Promise<T>,
@@ -70,8 +74,8 @@ export function usePolled<T>(
       isWanted = false
       clearTimeout(timer)
     }
-  }, [version, isVisible])
-  return state
+  }, [version, isVisible, outage.value])
+  return state.problem === outage.value ? omitUndefined({ answer: state.answer }) : state
 }
 
 async function follow(query: Query, leaving: AbortSignal, onChange: (changed: Overview) => void): Promise<void> {

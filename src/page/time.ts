@@ -1,19 +1,28 @@
 import { signal } from '@preact/signals'
 
 let offsetMs = 0
+let isRunning = true
 
-/** An estimate of the server's time, in epoch milliseconds. It changes every second. */
+/** An estimate of the server's time, in epoch milliseconds. It changes every second while the clock runs. */
 export const now = signal(Date.now())
-setInterval(() => {
-  now.value = Date.now() + offsetMs
-}, 1000)
+setInterval(tick, 1000)
+
+function tick(): void {
+  if (isRunning) now.value = Date.now() + offsetMs
+}
+
+/** Stops the page's clock, or lets it catch up and run on. */
+export function setClockRunning(runs: boolean): void {
+  isRunning = runs
+  tick()
+}
 
 /** Sets the page's clock from a response's `Date` header, so that a wrong local clock does not distort how long a lease has left. */
 export function setServerTime(header: string | null): void {
   const difference = Date.parse(header ?? '') - Date.now()
   // A difference of up to 2 s is ignored, because the header has only whole seconds.
   offsetMs = Math.abs(difference) > 2_000 ? difference : 0
-  now.value = Date.now() + offsetMs
+  tick()
 }
 
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })

@@ -15,7 +15,7 @@ import {
   waitsOf,
 } from '../../wording/describe-report.ts'
 import { STAGES } from '../../wording/node-steps.ts'
-import { useOverview, usePolled } from '../live.ts'
+import { type Item, type Overview, useOverview, usePolled } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Legend, TimeAxis } from '../parts/chart.tsx'
 import { Card, Filter, List, Loading, Notice, Remarks, View } from '../parts/layout.tsx'
@@ -25,6 +25,7 @@ import { call } from '../session.ts'
 import { momentOf } from '../time.ts'
 import { FreezeAction } from './freeze.tsx'
 import { CancelAction, kindOfOperation, stateOfOperation } from './operation.tsx'
+import { hasOutage } from './outages.tsx'
 
 type Turn = OperationReport['nodes'][number]
 
@@ -45,9 +46,13 @@ const toneOf = ({ step }: Turn['steps'][number]): string => STEP_TONES.get(step)
 const MAX_ROWS = 30
 
 export function Report({ name }: { name: string }) {
+  const { clusters, operations } = useOverview({ collections: 'clusters,operations' })
+  const live = operations?.find((one) => one.name === name)
   const { answer: report, problem } = usePolled(
     () => call('getOperationReport', { params: { name } }),
     ({ operation, nodes }) => (operation.ended ? undefined : Math.max(2_000, nodes.length * 20)),
+    // An outage can outlast its operation, whose report is no longer polled by then.
+    `${live?.ended && hasOutage(live)}`,
   )
   const trouble = problem && <Notice tone="warn">{problem}</Notice>
   if (report === undefined) return <View title={name}>{trouble || <Loading what="the operation" />}</View>
@@ -62,7 +67,7 @@ export function Report({ name }: { name: string }) {
       title={`${kindOfOperation(report.operation)} of ${cluster}`}
       badges={<Badge state={stateOfOperation(report.operation)} />}
       about={about}
-      tools={!report.operation.ended && <Controls name={name} />}
+      tools={live?.ended === false && <Controls operation={live} clusters={clusters} />}
     >
       {trouble}
       <Card title={report.request} about={`Requested by ${requesterOf(report)}`}>
@@ -90,11 +95,9 @@ export function Report({ name }: { name: string }) {
   )
 }
 
-function Controls({ name }: { name: string }) {
-  const { clusters, operations } = useOverview({ collections: 'clusters,operations' })
-  const operation = operations?.find((one) => one.name === name)
-  const cluster = clusters?.find((one) => one.name === operation?.cluster)
-  if (operation === undefined || cluster === undefined) return null
+function Controls({ operation, clusters }: { operation: Item<'operations'>; clusters: Overview['clusters'] }) {
+  const cluster = clusters?.find((one) => one.name === operation.cluster)
+  if (cluster === undefined) return null
   return (
     <>
       <FreezeAction cluster={cluster} />

@@ -31,6 +31,7 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
   let browser: Browser
   let tab: Tab
   let link: string
+  let restarted: PageStage['running']
 
   beforeAll(async () => {
     stage = await startPageStage(cleanup)
@@ -292,11 +293,20 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     await tab.press('Log out')
     await tab.logIn(stage.token)
     await tab.page.goto(address)
-    await tab.see(/^Live$/)
+    await tab.see('worker-5')
+    await tab.page.setViewportSize({ width: 375, height: 500 })
+    await tab.page.getByRole('heading', { name: 'Events' }).scrollIntoViewIfNeeded()
     stage.running.child.kill('SIGKILL')
     await stage.running.exited
-    await tab.see('What you see may be out of date')
-    await stage.kobe.up(UP_FLAGS)
+    const notice = await tab.see('What you see may be out of date')
+    expect((await notice.boundingBox())!.y).toBeGreaterThan(0)
+    await tab.page.screenshot({ path: join(ROOT, '.cache', 'pictures', 'stale-375.png') })
+    await tab.page.setViewportSize({ width: 1280, height: 800 })
+    // The pauses between four attempts to connect add up to more than a tick of the page's clock.
+    const stale = await notice.textContent()
+    for (let attempt = 0; attempt < 4; attempt++) await tab.page.waitForEvent('requestfailed')
+    expect((await notice.textContent())?.match(/stopped at \S+/)?.[0]).toBe(stale!.match(/stopped at \S+/)![0])
+    restarted = await stage.kobe.up(UP_FLAGS)
     await linked.see('Kobe no longer accepts your token')
     await tab.see(/^Live$/)
     await tab.press('Unfreeze')
@@ -319,6 +329,19 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     const markdown = await stage.kobe.cliOk('node', 'report', name)
     expect(markdown).toContain(`| all | Frozen | \`${MARKUP}\` |`)
     expect(markdown.match(/\| Done \|/g)).toHaveLength(5)
+  })
+
+  test('tells the state of the connection also in views that no longer change', async () => {
+    await using lost = await openTab(browser, `${stage.endpoint}/#/nowhere`)
+    await lost.logIn(stage.token)
+    await lost.see('There is no such view')
+    restarted.child.kill('SIGKILL')
+    await restarted.exited
+    for (const one of [tab, lost]) await one.see(/^Reconnecting$/)
+    await stage.kobe.up(UP_FLAGS)
+    for (const one of [tab, lost]) await one.see(/^Live$/)
+    await heading(tab, 'Timeline')
+    await expect.poll(() => tab.page.locator('.notice.warn').allInnerTexts()).toEqual([])
   })
 
   test('draws a timeline of 500 nodes, with a gap beneath', async () => {
