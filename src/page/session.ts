@@ -19,14 +19,17 @@ const STORAGE_KEY = 'kobe.session'
 let token: string | undefined
 /** The OIDC refresh token, which exists only after a single sign-on. */
 let refreshToken: string | undefined
+/** Whether the token comes from a login link. The user has never seen such a token, so no message may blame it. */
+let isFromLink = false
 let renewal: Promise<void> | undefined
 
 /** Starts a session with a bearer token. Throws an error with a message for the user if Kobe does not accept the token. */
-export async function logIn(given: string, renewWith?: string): Promise<void> {
+export async function logIn(given: string, renewWith?: string, fromLink = false): Promise<void> {
   if (!/^[!-~]+$/.test(given)) throw new Error('A token has no spaces or special characters. Paste only the token.')
   const { auth }: Answer<'getStatus'> = await (await request('getStatus', {}, { token: given })).json()
   const identity = auth.sessions[0]?.identity
   if (identity === undefined) throw new Error('Kobe does not accept this token. Check it, or ask for a new one.')
+  isFromLink = fromLink
   keep(given, renewWith, identity)
   session.value = { state: 'in', identity }
 }
@@ -34,7 +37,7 @@ export async function logIn(given: string, renewWith?: string): Promise<void> {
 function keep(bearer: string, renewWith: string | undefined, identity: string): void {
   token = bearer
   refreshToken = renewWith
-  sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ token, refreshToken, identity }))
+  sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ token, refreshToken, identity, isFromLink }))
 }
 
 /** Ends the session. The tab forgets its tokens at once, without waiting for the issuer to revoke the refresh token. */
@@ -62,7 +65,7 @@ export async function resume(): Promise<void> {
   location.replace('#/pools')
   try {
     const redeemed: Answer<'redeemLoginLink'> = await (await request('redeemLoginLink', { body: { code } })).json()
-    await logIn(redeemed.token)
+    await logIn(redeemed.token, undefined, true)
   } catch (error) {
     restore(errorMessage(error))
   }
@@ -76,11 +79,12 @@ async function logInByIssuer(): Promise<void> {
 }
 
 function restore(whyNot?: string): void {
-  const stored: { token: string; refreshToken?: string; identity: string } | null = JSON.parse(
+  const stored: { token: string; refreshToken?: string; identity: string; isFromLink?: boolean } | null = JSON.parse(
     sessionStorage.getItem(STORAGE_KEY) ?? 'null',
   )
   token = stored?.token
   refreshToken = stored?.refreshToken
+  isFromLink = stored?.isFromLink === true
   session.value = stored === null ? { state: 'out', why: whyNot } : { state: 'in', identity: stored.identity }
 }
 
@@ -101,6 +105,11 @@ async function renew(): Promise<void> {
   }
 }
 
+const whyRefused = (): string =>
+  isFromLink
+    ? 'A login from a link lasts only until Kobe stops, and yours has ended. Run `kobe open` for a new link.'
+    : 'Kobe no longer accepts your token. Log in again.'
+
 /** Sends a request with the user's token. After a 401 it renews the token and retries once, or else logs out. */
 export async function send<Id extends OperationId>(
   id: Id,
@@ -114,7 +123,7 @@ export async function send<Id extends OperationId>(
   } catch (error) {
     if (!(error instanceof RequestError && error.status === 401)) throw error
     if (mayRenew && (await isRenewedSince(used))) return await send(id, input, signal, false)
-    if (used === token) logOut('Kobe no longer accepts your token. Log in again.')
+    if (used === token) logOut(whyRefused())
     throw error
   }
 }

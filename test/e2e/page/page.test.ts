@@ -289,6 +289,8 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     // The session of a login link ends with the process, and a token that was pasted does not.
     await using linked = await openTab(browser, (await stage.kobe.cliOk('open')).trim())
     await linked.see(/^Live$/)
+    await linked.page.reload()
+    await linked.see('Keeps 8 warm')
     const address = tab.page.url()
     await tab.press('Log out')
     await tab.logIn(stage.token)
@@ -307,7 +309,7 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     for (let attempt = 0; attempt < 4; attempt++) await tab.page.waitForEvent('requestfailed')
     expect((await notice.textContent())?.match(/stopped at \S+/)?.[0]).toBe(stale!.match(/stopped at \S+/)![0])
     restarted = await stage.kobe.up(UP_FLAGS)
-    await linked.see('Kobe no longer accepts your token')
+    await linked.see('lasts only until Kobe stops, and yours has ended. Run kobe open for a new link.')
     await tab.see(/^Live$/)
     await tab.press('Unfreeze')
     await tab.answer({}, 'Unfreeze')
