@@ -58,6 +58,27 @@ export function obstacleOf({ cause, waitingFor }: Node): string | undefined {
   return cause && isRoutine(cause) ? undefined : (cause?.message ?? (waitingFor || undefined))
 }
 
+/** Returns true if a listed node is still being worked on. Nodes that failed or were left out also stay in the operation's list. */
+const isInProgress = ({ step }: Node): boolean => step !== 'Failed' && step !== 'Skipped'
+
+export interface Wait {
+  /** The node that waits. It is absent if the whole operation does. */
+  readonly node?: Node
+  /** When the operation began to wait, or when the node entered the step in which it waits. */
+  readonly since: string
+  readonly cause: string
+}
+
+/** Returns what a running operation and its nodes are waiting for. A freeze is left out, because it has a notice of its own. */
+export function currentWaits({ hold, nodes }: Pick<Operation, 'hold' | 'nodes'>): Wait[] {
+  const own = hold === undefined || hold.kind === 'Frozen' ? [] : [{ since: hold.since, cause: hold.cause }]
+  const ofNodes = nodes.filter(isInProgress).flatMap((node) => {
+    const cause = obstacleOf(node)
+    return cause === undefined || cause === hold?.cause ? [] : { node, since: node.since, cause }
+  })
+  return [...own, ...ofNodes]
+}
+
 /**
  * Reports whether the operation is frozen, on hold, or waiting for a node whose drain is obstructed. The remaining time
  * of such an operation cannot be estimated.

@@ -1,5 +1,6 @@
 import { withoutCodes } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
+import { currentWaits } from '../../wording/node-steps.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
 import type { Shown } from '../parts/attention.tsx'
 import { Badge } from '../parts/badge.tsx'
@@ -10,6 +11,7 @@ import { nextStep, Recovery, stoppedOperation, Trouble } from './failed-operatio
 import { describeFreeze, FreezeAction } from './freeze.tsx'
 import { kindOfOperation, Progress, stateOfOperation } from './operation.tsx'
 import { hasOutage, Outages } from './outages.tsx'
+import { Waits } from './waits.tsx'
 
 type Cluster = Item<'clusters'>
 type OperationItem = Item<'operations'>
@@ -123,7 +125,7 @@ const TroubleTools = ({ operation, cluster }: SummaryProps) => (
   </>
 )
 
-/** Shows how far an operation has come or how it has ended, and what it has taken down. */
+/** Shows how far an operation has come or how it has ended, what it waits for, and what it has taken down. */
 export const Summary = ({ operation, cluster }: SummaryProps) => (
   <>
     <div class="titled">
@@ -139,6 +141,7 @@ export const Summary = ({ operation, cluster }: SummaryProps) => (
     </div>
     {operation.phase !== 'Succeeded' && <Progress operation={operation} />}
     <Outages operation={operation} />
+    {!operation.ended && <Waits waits={currentWaits(operation)} />}
   </>
 )
 

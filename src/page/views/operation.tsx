@@ -5,7 +5,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { restOfRollout } from '../../client/resume-rollout.ts'
-import { isBlocked, obstacleOf, STAGES } from '../../wording/node-steps.ts'
+import { currentWaits, isBlocked, obstacleOf, STAGES } from '../../wording/node-steps.ts'
 import { type Item, outage } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action, Dialog } from '../parts/dialog.tsx'
@@ -17,6 +17,7 @@ import { call } from '../session.ts'
 import { now } from '../time.ts'
 import { Recovery, Trouble } from './failed-operation.tsx'
 import { Outages } from './outages.tsx'
+import { Waits } from './waits.tsx'
 
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
@@ -61,11 +62,7 @@ export function Operation({ operation, cluster }: { operation: OperationItem; cl
     >
       <Progress operation={operation} />
       <Outages operation={operation} />
-      {ended || remedy ? (
-        <Trouble operation={operation} cluster={cluster} />
-      ) : (
-        <Remarks lines={nodes.length === 0 && message ? [message] : []} />
-      )}
+      {ended || remedy ? <Trouble operation={operation} cluster={cluster} /> : <Activity operation={operation} />}
       <List class="rows steps" items={nodes} first={10}>
         {(node) => (
           <NodeSteps
@@ -78,6 +75,12 @@ export function Operation({ operation, cluster }: { operation: OperationItem; cl
       {remaining.canPlan && <Next {...remaining} begun={nodes} />}
     </Card>
   )
+}
+
+/** Says what the operation as a whole does or waits for. The rows of the nodes tell their own waits. */
+function Activity({ operation: { message, nodes, ...operation } }: { operation: OperationItem }) {
+  const waits = currentWaits({ ...operation, nodes: [] })
+  return waits.length > 0 ? <Waits waits={waits} /> : <Remarks lines={nodes.length === 0 && message ? [message] : []} />
 }
 
 export function Progress({ operation }: { operation: OperationItem }) {

@@ -3,6 +3,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
@@ -72,8 +73,9 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
       body: { cluster: 'demo', type: 'Rollout', settings, selector, maxUnavailable: 1 },
     })
     await until('a node is done', async () => (await operations())[0]?.reason === 'Baking', PATIENCE_MS)
-    await breakApi('true')
     await tab.go('clusters/demo')
+    await tab.see(/^Waiting for \d+s: .* until /)
+    await breakApi('true')
     await tab.see(DOWN)
     await tab.press('Cancel')
     await tab.answer({}, 'Cancel the operation')
@@ -130,6 +132,26 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
     expect(await status()).toContain('Down: Deployment default/api')
     await breakApi(null)
     await tab.see('Was down: Deployment default/api, for')
+  })
+
+  test('says in the lists that a drain waits, for what, and for how long', async () => {
+    const setBudget = (minAvailable: number) =>
+      stage.client.patch(DISRUPTION_BUDGETS, { name: 'api', namespace: 'default' }, merge({ spec: { minAvailable } }))
+    const node = (await podsOfApi())[0]!.spec!.nodeName!
+    await stage.kobe.cliOk('node', 'freeze', 'demo')
+    await stage.kobe.cliOk('node', 'rollout', 'demo', '--restart', '--node', node, '--no-wait')
+    await setBudget(3)
+    await stage.kobe.cliOk('node', 'unfreeze', 'demo')
+    for (const view of ['pools', 'clusters']) {
+      await tab.go(view)
+      await tab.see(view === 'pools' ? 'Node operations' : 'Existing clusters')
+      await tab.see(/^Waiting for .*\d+s: .*default\/api/)
+      await look(`waiting-${view}`)
+    }
+    await setBudget(2)
+    await hasSucceeded()
+    await tab.go('clusters/demo')
+    await tab.see('Zone a')
   })
 
   test('lifts no freeze that its dialog has not shown', async () => {
