@@ -41,5 +41,11 @@ export function momentOf(at: string | number, time = TIME): string {
   return DAY.format(date) === DAY.format() ? time.format(date) : `${DAY.format(date)} ${time.format(date)}`
 }
 
-/** Does the same without seconds, and names the zone. A schedule beside it may be in another one. */
+/** Matches an RFC 3339 time that stands as a word of its own, and so is not part of a name or of an option. */
+const TIMESTAMP = /(?<=^|[\s(])\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)/g
+
+/** Rewrites the times in one of Kobe's messages, which are in UTC, in the form of the page's other times. */
+export const withLocalTimes = (text: string): string => text.replace(TIMESTAMP, (at) => momentOf(at))
+
+/** Formats a time as `momentOf` does, but without seconds, and names the zone. A schedule beside it may be in another one. */
 export const minuteOf = (at: string): string => momentOf(at, MINUTE)

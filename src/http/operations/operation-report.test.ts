@@ -56,6 +56,12 @@ test('a long wait keeps its reason when another follows, and a pass without node
   ])
 })
 
+test('tells in whole seconds when Kobe was not watching', () => {
+  const unwatched = [{ since: '1970-01-01T00:00:01.234Z', until: '1970-01-01T00:00:05.678Z' }]
+  const { omissions } = operationReport(operation({ gaps: { unwatched, watchedUntil: START } }), record(), 9_000)
+  expect(omissions.join()).toContain('from 1970-01-01T00:00:01Z to 1970-01-01T00:00:05Z.')
+})
+
 test('a wait that only counts on is not stored again', () => {
   expect(
     record([0, at('Draining', 'after 1 s, 1 attempt')], [60, at('Draining', 'after 60 s, 9 attempts')]).revision,

@@ -2,7 +2,7 @@
 
 import type { Static } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
-import { parseTimestamp } from '../../api/timestamp.ts'
+import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_STEPS, type NodeOperation, type NodeStep } from '../../api/v1alpha1/node-operation.ts'
 import { HoldSchema } from '../../api/v1alpha1/operation-result.ts'
@@ -190,11 +190,15 @@ function omissionsOf(
     gaps === undefined && 'Gaps were not recorded.',
     gaps?.omitted && `${plural(gaps.omitted, 'shorter gap is', 'shorter gaps are')} not listed.`,
     ...(gaps?.stopped ?? []).map(
-      ({ name, since }) => `Somebody else stopped ${name} at ${since}, probably on purpose, so it has no gap.`,
+      ({ name, since }) =>
+        `Somebody else stopped ${name} at ${inWholeSeconds(since)}, probably on purpose, so it has no gap.`,
     ),
     ...(gaps?.unwatched ?? []).map(
       ({ since, until }) =>
-        `Kobe may have missed steps and gaps from ${since} to ${until}. The times of the nodes that were in progress then are not exact.`,
+        `Kobe may have missed steps and gaps from ${inWholeSeconds(since)} to ${inWholeSeconds(until)}. The times of the nodes that were in progress then are not exact.`,
     ),
   ].filter((line) => typeof line === 'string')
 }
+
+/** Gaps are stored with milliseconds, which only clutter a sentence. */
+const inWholeSeconds = (at: string): string => formatTimestamp(Date.parse(at))

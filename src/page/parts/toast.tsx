@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals'
 import { errorMessage } from '../../base/error-message.ts'
 import { Icon } from './icon.tsx'
+import { Prose } from './prose.tsx'
 
 const SHOWN_MS = 5_000
 const toast = signal<{ readonly text: string; readonly failed: boolean } | undefined>(undefined)
@@ -25,7 +26,9 @@ export const Toast = () => (
     {toast.value && (
       <div class="toast">
         <Icon name={toast.value.failed ? 'alert' : 'check'} />
-        {toast.value.text}
+        <span>
+          <Prose text={toast.value.text} />
+        </span>
         {toast.value.failed && (
           <button type="button" onClick={dismiss}>
             Dismiss

@@ -50,7 +50,11 @@ export const ClusterNotices = ({
   shown,
 }: NoticesProps) => (
   <>
-    {frozen !== undefined && shown?.phase !== 'Frozen' && <Notice tone="warn">{describeFreeze(cluster)}</Notice>}
+    {frozen !== undefined && shown?.phase !== 'Frozen' && (
+      <Notice tone="warn">
+        <Prose text={describeFreeze(cluster) ?? ''} />
+      </Notice>
+    )}
     {lastError && shown?.phase !== 'Failed' && !shown?.message?.includes(lastError) && (
       <Notice tone="bad">
         The last operation stopped: <Prose text={withoutCodes(lastError)} />

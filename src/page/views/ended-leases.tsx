@@ -3,6 +3,7 @@ import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { Item } from '../live.ts'
 import { Notice } from '../parts/layout.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { sentence } from '../sentence.ts'
 import { session } from '../session.ts'
 import { now } from '../time.ts'
@@ -44,7 +45,9 @@ export function EndedLeases({ leases }: { leases: readonly Lease[] | undefined }
     <div class="endings" role="status">
       {shown.map(([name, text]) => (
         <Notice key={name} tone="warn">
-          <span>{text}</span>
+          <span>
+            <Prose text={text ?? ''} />
+          </span>
           <button type="button" onClick={() => set(name, undefined)}>
             Dismiss
           </button>

@@ -22,7 +22,7 @@ import { Card, Filter, List, Loading, Notice, Remarks, View } from '../parts/lay
 import { Sentence } from '../parts/prose.tsx'
 import { filtered } from '../route.ts'
 import { call } from '../session.ts'
-import { momentOf } from '../time.ts'
+import { momentOf, withLocalTimes } from '../time.ts'
 import { FreezeAction } from './freeze.tsx'
 import { CancelAction, kindOfOperation, stateOfOperation } from './operation.tsx'
 import { hasOutage } from './outages.tsx'
@@ -121,7 +121,7 @@ function Chart({ report }: { report: OperationReport }) {
   const gaps = gapsOf(report)
   const percent = (ms: number): string => `${(100 * ms) / Math.max(1, durationMs)}%`
   const bar = (span: Span, tone: string, what: string, why?: string) => {
-    const title = `${what} for ${spanLength(span)}${why ? `: ${why}` : ''}`
+    const title = `${what} for ${spanLength(span)}${why ? `: ${withLocalTimes(why)}` : ''}`
     return (
       <span
         role="img"

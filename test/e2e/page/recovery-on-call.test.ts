@@ -74,7 +74,7 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
     })
     await until('a node is done', async () => (await operations())[0]?.reason === 'Baking', PATIENCE_MS)
     await tab.go('clusters/demo')
-    await tab.see(/^Waiting for \d+s: .* until /)
+    await tab.see(/^Waiting for \d+s: 1h of bake time/)
     await breakApi('true')
     await tab.see(DOWN)
     await tab.press('Cancel')
@@ -175,6 +175,13 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
     await dialog().getByLabel('Also lift the freezes of others').check()
     await tab.answer({}, 'Unfreeze')
     await tab.see('You unfroze demo.')
+  })
+
+  test('shows a time in a message as it shows its own times', async () => {
+    await stage.kobe.cliOk('node', 'freeze', 'demo', '--reason', 'an incident at 2020-01-15T03:04:05.678Z')
+    await tab.see(/is frozen: an incident at 1\d Jan \d\d:\d\d:05 \(by/)
+    await look('local-time')
+    await stage.kobe.cliOk('node', 'unfreeze', 'demo')
   })
 
   test('ends the wait of a cancelled operation for a node that does not come back', async () => {

@@ -22,6 +22,8 @@ const BROKEN_NAMES = `(() => {
 export async function lookAt(tab: Tab, name: string): Promise<void> {
   expect(await tab.audit()).toEqual([])
   expect(await tab.page.locator('main').textContent()).not.toContain('`')
+  // A time after `=` is a value that the user copies, and so keeps its form.
+  expect(await tab.page.locator('main').textContent()).not.toMatch(/(?<!=)\d{4}-\d\d-\d\dT/)
   for (const width of [360, 1280]) {
     await tab.page.setViewportSize({ width, height: 844 })
     const path = join(ROOT, '.cache', 'pictures', `${name}-${width}.png`)
