@@ -26,6 +26,10 @@ export function FreezeAction({ cluster }: { cluster: ClusterItem }) {
   )
 }
 
+/** What becomes of the nodes in progress after a freeze or a cancellation. */
+export const NODES_IN_PROGRESS =
+  'Kobe finishes the nodes that are already down. A node that is not down yet may be finished too, or return to service unchanged.'
+
 function FreezeDialog({ cluster: { name } }: { cluster: ClusterItem }) {
   const onSubmit = async ({ field }: Submission) => {
     const reason = field('reason')
@@ -34,7 +38,7 @@ function FreezeDialog({ cluster: { name } }: { cluster: ClusterItem }) {
   }
   return (
     <Dialog title={`Freeze ${name}`} confirm="Freeze" onSubmit={onSubmit}>
-      <p>Nodes in progress finish. Nothing new starts until you unfreeze the cluster.</p>
+      <p>{NODES_IN_PROGRESS} Nothing new starts until you unfreeze the cluster.</p>
       <Field name="reason" label="Reason (optional)" />
     </Dialog>
   )

@@ -16,6 +16,7 @@ import { Prose } from '../parts/prose.tsx'
 import { call } from '../session.ts'
 import { now } from '../time.ts'
 import { Recovery, Trouble } from './failed-operation.tsx'
+import { NODES_IN_PROGRESS } from './freeze.tsx'
 import { Outages } from './outages.tsx'
 import { Waits } from './waits.tsx'
 
@@ -234,7 +235,7 @@ function CancelDialog({ operation: { name } }: { operation: OperationItem }) {
   }
   return (
     <Dialog title={`Cancel ${name}?`} confirm="Cancel the operation" danger onSubmit={onSubmit}>
-      <p>Nodes in progress finish, and the others stay as they are. To pause instead, freeze the cluster.</p>
+      <p>{NODES_IN_PROGRESS} The other nodes stay as they are. To pause instead, freeze the cluster.</p>
     </Dialog>
   )
 }

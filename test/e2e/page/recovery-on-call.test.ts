@@ -78,6 +78,7 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
     await breakApi('true')
     await tab.see(DOWN)
     await tab.press('Cancel')
+    await inDialog('or return to service unchanged')
     await tab.answer({}, 'Cancel the operation')
     await tab.see('or choose Go back')
     await stage.client.patch(
@@ -156,6 +157,7 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
 
   test('lifts no freeze that its dialog has not shown', async () => {
     await tab.press('Freeze')
+    await inDialog('or return to service unchanged')
     await tab.answer({}, 'Freeze')
     await tab.press('Unfreeze')
     await dialog().getByLabel('Also lift the freezes of others').check()
