@@ -23,6 +23,7 @@ test.for<[Partial<RemedySubject>, string | undefined]>([
   ],
   [{ type: 'Upgrade', strategy: 'Replace', version: 'v1.37.0' }, 'kobe cluster upgrade prod --to v1.37.0'],
   [{ type: 'Scale', group: 'gpu', size: 3 }, 'kobe cluster scale prod --group gpu --size 3'],
+  [{ strategy: 'Replace', maxUnavailable: 1, maxSurge: 0 }, 'kobe node rotate prod --max-unavailable 1 --max-surge 0'],
   [{ type: 'Scale' }, 'kobe cluster show prod'],
   [{ type: 'Stop' }, 'kobe cluster stop prod'],
   [{ phase: 'Frozen' }, 'kobe node unfreeze prod'],
@@ -31,6 +32,13 @@ test.for<[Partial<RemedySubject>, string | undefined]>([
   [{ phase: 'Succeeded' }, undefined],
 ])('after %j, the command is %s', ([operation, command]) => {
   expect(remedyOf(failed(operation))?.command).toBe(command)
+})
+
+test('the way back keeps the limit that the user chose', () => {
+  const result = { formerSettings: [{ group: 'workers', offering: 'small' }] }
+  expect(remedyOf(failed({ maxUnavailable: '10%', result }))?.waysBack).toEqual([
+    'kobe node rollout prod --group workers --offering small --max-unavailable 10%',
+  ])
 })
 
 test('a remedy says what to repair, and then what to run', () => {

@@ -16,10 +16,12 @@ import type { FormerSettings, OperationHold, OperationResult } from './v1alpha1/
 export interface RemedySubject
   extends Pick<
     NodeOperationSpec,
-    'type' | 'strategy' | 'selector' | 'groups' | 'orderBy' | 'version' | 'group' | 'size'
+    'type' | 'strategy' | 'selector' | 'groups' | 'orderBy' | 'version' | 'group' | 'size' | 'maxSurge'
   > {
   readonly cluster: string
   readonly phase: string
+  /** A number or a percentage. The HTTP API declares no type for it. */
+  readonly maxUnavailable?: unknown
   readonly reason?: string | undefined
   readonly hold?: Pick<OperationHold, 'obstacle' | 'formerSettings'> | undefined
   readonly refused?: boolean | undefined
@@ -38,27 +40,33 @@ interface Remedy {
 
 /** Returns the remedy for a refused, frozen or failed operation, or undefined if nobody needs to act. */
 export function remedyOf(operation: RemedySubject): Remedy | undefined {
-  const { cluster, phase, reason, hold, result, refused, cancelRequested } = operation
+  const { phase, reason, result, refused, cancelRequested } = operation
   if (refused) return { advice: 'correct what the message names, and repeat the request' }
-  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFrozen(cluster, reason, hold)
+  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFrozen(operation)
   // A scale-down has made no change that could be corrected.
   const isSuspectTarget = operation.type === 'Scale' && reason === NodeReason.NodeSuspect
   const advice = isSuspectTarget
     ? 'repair and uncordon the suspect node, or replace it'
     : adviceFor(reason, result?.obstacle)
-  const waysBack = result?.formerSettings?.flatMap((settings) => wayBack(cluster, settings))
+  const waysBack = result?.formerSettings?.flatMap((settings) => wayBack(operation, settings))
   return phase === 'Failed' ? { advice, command: resumeCommand(operation), ...(waysBack && { waysBack }) } : undefined
 }
 
 /** The freeze also holds the rotation that goes back, so it is lifted after that has been requested. */
-function remedyOfFrozen(cluster: string, reason: string | undefined, hold: RemedySubject['hold']): Remedy {
+function remedyOfFrozen(operation: RemedySubject): Remedy {
+  const { cluster, reason, hold } = operation
   const remedy = remedyOfFreeze(cluster, reason, hold?.obstacle)
-  const rotations = hold?.formerSettings?.flatMap((settings) => wayBack(cluster, settings))
+  const rotations = hold?.formerSettings?.flatMap((settings) => wayBack(operation, settings))
   return rotations === undefined ? remedy : { ...remedy, waysBack: [...rotations, remedy.command] }
 }
 
+/** Returns the options that repeat the operation's limits. Without them, a command could take more nodes down at once than the user chose. */
+const limitsOf = ({ maxUnavailable, maxSurge }: RemedySubject, verb: string): string =>
+  (maxUnavailable === undefined ? '' : ` --max-unavailable ${maxUnavailable}`) +
+  (maxSurge === undefined || verb !== 'rotate' ? '' : ` --max-surge ${maxSurge}`)
+
 function wayBack(
-  cluster: string,
+  operation: RemedySubject,
   { group, image, offering, rootDiskSizeGB, affinityGroups }: FormerSettings,
 ): string[] {
   const commands = {
@@ -69,7 +77,8 @@ function wayBack(
     const words = Object.entries(options).flatMap(([name, value]) =>
       value === undefined ? [] : [`--${name}`, asTyped(String(value))],
     )
-    return words.length === 0 ? [] : `kobe node ${verb} ${cluster} --group ${asTyped(group)} ${words.join(' ')}`
+    const command = `kobe node ${verb} ${operation.cluster} --group ${asTyped(group)} ${words.join(' ')}`
+    return words.length === 0 ? [] : command + limitsOf(operation, verb)
   })
 }
 
@@ -110,7 +119,7 @@ export function resumeCommand(operation: RemedySubject): string {
   const { type, cluster, strategy, version, group, size } = operation
   if (type === 'Rollout')
     return strategy === 'Replace'
-      ? `kobe node rotate ${cluster}${selectionOf(operation)}`
+      ? `kobe node rotate ${cluster}${selectionOf(operation)}${limitsOf(operation, 'rotate')}`
       : `kobe node rollout ${cluster} --resume`
   if (type === 'Upgrade') return `kobe cluster upgrade ${cluster} --to ${version}`
   if (type !== 'Scale') return `kobe cluster ${type.toLowerCase()} ${cluster}`

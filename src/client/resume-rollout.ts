@@ -5,6 +5,7 @@ import type { Answer, Input } from './operations.ts'
 
 type Operation = Omit<Answer<'getOperation'>, 'etaMs'>
 type RolloutRequest = Omit<Input<'planRolloutOfSettings'>['body'], 'type'>
+type Pace = Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'orderBy'>
 
 /** Returns why an ended operation cannot be resumed, or undefined if it can. */
 export function whyNotResumable({ type, strategy, phase, progress }: Operation): 'OtherKind' | 'Done' | undefined {
@@ -17,14 +18,16 @@ export function whyNotResumable({ type, strategy, phase, progress }: Operation):
  * copied, because they apply to a single operation.
  */
 export function restOfRollout(operation: Operation): RolloutRequest {
-  const { uid, restart, selector, groups, maxUnavailable, allowLastWorker, orderBy } = operation
+  const { uid, restart, selector, groups } = operation
   return omitUndefined({
     // The restart keeps the original ID, so that the nodes which were already restarted under that ID are skipped.
     restart: restart && { ...restart, id: restart.id ?? uid },
     selector,
     groups,
-    maxUnavailable: maxUnavailable as RolloutRequest['maxUnavailable'],
-    allowLastWorker,
-    orderBy,
+    ...paceOf(operation),
   })
 }
+
+/** Returns the limits and the order that the user chose for a rollout. They also hold for resuming it and for going back. */
+export const paceOf = ({ maxUnavailable, allowLastWorker, orderBy }: Operation): Pace =>
+  omitUndefined<Pace>({ maxUnavailable: maxUnavailable as Pace['maxUnavailable'], allowLastWorker, orderBy })

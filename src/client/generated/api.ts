@@ -2245,6 +2245,8 @@ export type Operation = {
   lastError?: string
   /** Maximum unavailable workers per group, if the request set it. */
   maxUnavailable?: unknown
+  /** Maximum extra nodes per group, if the request of a rotation set it. */
+  maxSurge?: number | string
   /** Whether the only worker may be taken down. */
   allowLastWorker: boolean
   /** For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values. */
@@ -3119,6 +3121,8 @@ export type Overview = {
     lastError?: string
     /** Maximum unavailable workers per group, if the request set it. */
     maxUnavailable?: unknown
+    /** Maximum extra nodes per group, if the request of a rotation set it. */
+    maxSurge?: number | string
     /** Whether the only worker may be taken down. */
     allowLastWorker: boolean
     /** For a Rollout or an Upgrade: the key of a Node label. The nodes of a group are taken in the order of its values, and no batch spans two values. */

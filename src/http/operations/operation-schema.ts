@@ -110,6 +110,12 @@ export const OperationView = object(
     maxUnavailable: optional(
       Type.Unsafe<number | string>({ description: 'Maximum unavailable workers per group, if the request set it.' }),
     ),
+    maxSurge: optional(
+      Type.Unsafe<number | string>({
+        anyOf: [{ type: 'integer' }, { type: 'string' }],
+        description: 'Maximum extra nodes per group, if the request of a rotation set it.',
+      }),
+    ),
     allowLastWorker: flag('Whether the only worker may be taken down.'),
     orderBy: optional(OrderBySchema),
     restart: optional(RestartBody),

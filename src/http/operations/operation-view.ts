@@ -47,6 +47,7 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
     deadline: status.deadline,
     lastError: status.phase === OperationPhase.Failed ? status.message : undefined,
     maxUnavailable: spec.maxUnavailable,
+    maxSurge: spec.maxSurge,
     allowLastWorker: spec.allowLastWorker,
     orderBy: spec.orderBy,
     restart: spec.restart,

@@ -67,7 +67,7 @@ interface DialogProps {
 const newKey = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-')
 
 /** Replaces the API's names of a form's fields with their labels. A name that is an ordinary word is replaced only as the subject of a sentence. */
-function withLabels(message: string, dialog: HTMLDialogElement | null): string {
+export function withLabels(message: string, dialog: HTMLDialogElement | null): string {
   const inputs = [...(dialog?.querySelectorAll<HTMLInputElement>('input[type=text]') ?? [])]
   return inputs.reduce((text, { name, labels }) => {
     const label = labels?.[0]?.textContent?.replace(' (optional)', '') ?? name

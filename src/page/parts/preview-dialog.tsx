@@ -1,12 +1,12 @@
 /**
- * A dialog for an action without input, which previews the action's effect as soon as it opens. Only the preview that
- * was shown last can be confirmed.
+ * A dialog for an action that needs no input, which previews the action's effect as soon as it opens. Only the preview
+ * that was shown last can be confirmed, so an edit of an optional field discards it.
  */
 import type { ComponentChildren } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../request.ts'
-import { Dialog, type Submission } from './dialog.tsx'
+import { Dialog, type Submission, withLabels } from './dialog.tsx'
 import { Loading, Notice } from './layout.tsx'
 import { Prose } from './prose.tsx'
 
@@ -14,7 +14,9 @@ interface PreviewDialogProps<Preview> {
   readonly title: string
   readonly confirm: string
   readonly wide?: boolean
-  read(): Promise<Preview>
+  /** Optional inputs, which are empty at first. */
+  readonly fields?: ComponentChildren
+  read(field: Submission['field']): Promise<Preview>
   /** Reports whether the preview may be confirmed. By default, every preview may. */
   canConfirm?(preview: Preview): boolean
   /**
@@ -30,23 +32,31 @@ export const isPreviewStale = (error: unknown): boolean =>
   error instanceof RequestError && (error.reason === 'plan_changed' || error.reason === 'pool_changed')
 
 export function PreviewDialog<Preview>(props: PreviewDialogProps<Preview>) {
-  const { read, canConfirm = () => true, onConfirm, children, confirm, ...dialog } = props
+  const { read, canConfirm = () => true, onConfirm, fields, children, confirm, ...dialog } = props
   const [{ preview, problem, isLoading }, setState] = useState<{
     preview?: Preview
     problem?: string
     isLoading?: boolean
   }>({ isLoading: true })
-  const load = (): void => {
+  const edits = useRef(0)
+  const onEdit = (): void => {
+    edits.current += 1
+    setState({})
+  }
+  const load = (field: Submission['field']): void => {
+    const asked = edits.current
+    // An answer that arrives after an edit is dropped, because it previews what the fields no longer say.
+    const show = (state: { preview: Preview } | { problem: string }) => asked === edits.current && setState(state)
     setState({ isLoading: true })
-    read().then(
-      (answer) => setState({ preview: answer }),
-      (error) => setState({ problem: errorMessage(error) }),
+    read(field).then(
+      (answer) => show({ preview: answer }),
+      (error) => show({ problem: withLabels(errorMessage(error), document.querySelector('dialog')) }),
     )
   }
-  useEffect(load, [])
+  useEffect(() => load(() => undefined), [])
   const onSubmit = async (submission: Submission) => {
     if (preview === undefined) {
-      load()
+      load(submission.field)
       return undefined
     }
     return await onConfirm(preview, submission).catch((error: unknown) => {
@@ -61,10 +71,12 @@ export function PreviewDialog<Preview>(props: PreviewDialogProps<Preview>) {
   return (
     <Dialog
       {...dialog}
-      confirm={problem === undefined ? confirm : 'Preview again'}
+      confirm={isLoading || preview !== undefined ? confirm : 'Preview again'}
       disabled={isLoading === true || (preview !== undefined && !canConfirm(preview))}
+      onEdit={onEdit}
       onSubmit={onSubmit}
     >
+      {fields}
       {isLoading && <Loading what="the preview" />}
       {problem && (
         <div role="alert">

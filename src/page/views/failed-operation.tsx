@@ -4,10 +4,13 @@ import type { ComponentChildren } from 'preact'
 import { DOWN, withoutCodes } from '../../api/causes.ts'
 import { remedyOf } from '../../api/remedy.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Input } from '../../client/operations.ts'
+import { paceOf, restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
 import type { Item } from '../live.ts'
 import { Action, type Submission } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
+import { enteredLimit, LimitField } from '../parts/limit-field.tsx'
 import { canStart, type Plan, PlanPreview } from '../parts/plan.tsx'
 import { PreviewDialog } from '../parts/preview-dialog.tsx'
 import { Prose, Sentence } from '../parts/prose.tsx'
@@ -91,14 +94,27 @@ export function Recovery({ operation, cluster }: Props) {
     <>
       {former && <Action label={GO_BACK} dialog={<GoBack operation={operation} cluster={cluster} former={former} />} />}
       {mayResume(cluster, operation) && (
-        <Action label="Resume" primary dialog={<ResumeDialog operation={operation} />} />
+        <Action label="Resume" primary dialog={<ResumeDialog operation={operation} cluster={cluster} />} />
       )}
     </>
   )
 }
 
+/** Returns the request with the limit that the user has entered, if any. */
+const withLimit = <Body extends object>(body: Body, field: Submission['field']): Body => ({
+  ...body,
+  ...omitUndefined<{ maxUnavailable?: number | string }>({ maxUnavailable: enteredLimit(field) }),
+})
+
+/** Shows the request's own limit as the default, or else the limits that its groups of workers have. */
+function Limit({ cluster, body: { groups, maxUnavailable } }: Pick<RolloutProps, 'cluster' | 'body'>) {
+  const workers = cluster.groups.filter(({ name, type }) => type === 'worker' && groups?.includes(name) !== false)
+  const stored = new Set(workers.flatMap((group) => group.maxUnavailable ?? []))
+  return <LimitField otherwise={maxUnavailable ?? [...stored].join(' or ')} />
+}
+
 interface RolloutProps {
-  readonly cluster: string
+  readonly cluster: ClusterItem
   readonly body: ReturnType<typeof restOfRollout>
   readonly title: string
   readonly confirm: string
@@ -109,10 +125,17 @@ const PlannedRollout = ({ cluster, body, children, ...texts }: RolloutProps) => 
   <PreviewDialog
     {...texts}
     wide
-    read={() => call('planRolloutOfSettings', { params: { name: cluster }, body })}
+    fields={<Limit cluster={cluster} body={body} />}
+    read={(field) => call('planRolloutOfSettings', { params: { name: cluster.name }, body: withLimit(body, field) })}
     canConfirm={canStart}
-    onConfirm={async ({ digest = '' }, { idempotencyKey }) => {
-      const request = { ...body, cluster, type: 'Rollout', idempotencyKey, planDigest: digest } as const
+    onConfirm={async ({ digest = '' }, { field, idempotencyKey }) => {
+      const request = {
+        ...withLimit(body, field),
+        cluster: cluster.name,
+        type: 'Rollout',
+        idempotencyKey,
+        planDigest: digest,
+      } as const
       return `${(await call('createOperation', { body: request })).name} has started.`
     }}
   >
@@ -125,9 +148,9 @@ const PlannedRollout = ({ cluster, body, children, ...texts }: RolloutProps) => 
   </PreviewDialog>
 )
 
-const ResumeDialog = ({ operation }: { operation: OperationItem }) => (
+const ResumeDialog = ({ operation, cluster }: Props) => (
   <PlannedRollout
-    cluster={operation.cluster}
+    cluster={cluster}
     body={restOfRollout(operation)}
     title={`Resume the rollout of ${operation.cluster}?`}
     confirm="Resume"
@@ -147,14 +170,15 @@ interface GoBackProps extends Props {
   readonly former: FormerSettings[]
 }
 
-const GoBackDialog = ({ operation: { cluster }, former }: GoBackProps) => (
+const GoBackDialog = ({ operation, cluster, former }: GoBackProps) => (
   <PlannedRollout
     cluster={cluster}
     body={{
+      ...paceOf(operation),
       groups: former.map(({ group }) => group),
       settings: Object.fromEntries(former.map(({ group, ...settings }) => [group, settings])),
     }}
-    title={`Return ${cluster} to its former settings?`}
+    title={`Return ${cluster.name} to its former settings?`}
     confirm={GO_BACK}
   >
     <p>
@@ -165,12 +189,21 @@ const GoBackDialog = ({ operation: { cluster }, former }: GoBackProps) => (
 )
 
 /** A rotation has one image, so groups that had another one are left for a rotation of their own. */
-function RotateBackDialog({ operation: { cluster, phase }, cluster: shown, former }: GoBackProps) {
+function RotateBackDialog({ operation, operation: { cluster, phase }, cluster: shown, former }: GoBackProps) {
   const image = former.find((one) => one.image)?.image ?? ''
   const params = { name: cluster }
-  const body = { image, groups: former.filter((one) => one.image === image).map(({ group }) => group) }
-  const onConfirm = async ({ digest = '' }: Plan, { idempotencyKey }: Submission) => {
-    const { name } = await call('rotateCluster', { params, body: { ...body, idempotencyKey, planDigest: digest } })
+  const groups = former.filter((one) => one.image === image).map(({ group }) => group)
+  const body = omitUndefined<Input<'planRotation'>['body']>({
+    ...paceOf(operation),
+    maxSurge: operation.maxSurge,
+    image,
+    groups,
+  })
+  const onConfirm = async ({ digest = '' }: Plan, { field, idempotencyKey }: Submission) => {
+    const { name } = await call('rotateCluster', {
+      params,
+      body: { ...withLimit(body, field), idempotencyKey, planDigest: digest },
+    })
     // The freeze is lifted last. Otherwise the failed rotation would go on with its image.
     const stays = (error: unknown) => ({ frozen: errorMessage(error) })
     const { frozen } = phase === 'Frozen' ? await unfreeze(shown).catch(stays) : {}
@@ -183,7 +216,8 @@ function RotateBackDialog({ operation: { cluster, phase }, cluster: shown, forme
       title={`Return ${cluster} to the image ${image}?`}
       confirm={GO_BACK}
       wide
-      read={() => call('planRotation', { params, body })}
+      fields={<Limit cluster={shown} body={body} />}
+      read={(field) => call('planRotation', { params, body: withLimit(body, field) })}
       canConfirm={({ refused }) => refused === undefined}
       onConfirm={onConfirm}
     >

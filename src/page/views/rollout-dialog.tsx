@@ -7,6 +7,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
+import { enteredLimit, LimitField } from '../parts/limit-field.tsx'
 import { canStart, type Plan, PlanPreview } from '../parts/plan.tsx'
 import { isPreviewStale } from '../parts/preview-dialog.tsx'
 import { call } from '../session.ts'
@@ -121,15 +122,14 @@ function Fields({ cluster: { groups, may } }: { cluster: Cluster }) {
         </>
       )}
       {change === 'image' && <Field name="image" label="Image" placeholder={settings?.image} required />}
-      <Field name="maxUnavailable" label="Workers down at once" placeholder={maxUnavailable?.toString()} />
+      <LimitField otherwise={maxUnavailable} />
     </div>
   )
 }
 
 function requestOf(cluster: string, { field, idempotencyKey }: Submission) {
   const [params, change, group = ''] = [{ name: cluster }, field('change'), field('group')]
-  const amount = field('maxUnavailable')
-  const shared = { groups: [group], maxUnavailable: /^\d+$/.test(amount ?? '') ? Number(amount) : amount }
+  const shared = { groups: [group], maxUnavailable: enteredLimit(field) }
   if (change === 'image') {
     const body = omitUndefined<Input<'planRotation'>['body']>({ ...shared, image: field('image') })
     return {

@@ -272,12 +272,19 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await tab.see('or choose Go back')
     await look('last-node-failed-pools')
     await tab.press('Go back')
-    await inDialog(/^5 nodes in/)
+    await inDialog(/^5 nodes in 5 batches/)
+    expect(await dialog().getByLabel('Workers down at once').getAttribute('placeholder')).toBe('1')
+    await tab.answer({ 'Workers down at once': 'many' }, 'Preview again')
+    await inDialog(/"Workers down at once"/)
+    await tab.answer({ 'Workers down at once': '2' }, 'Preview again')
+    await inDialog(/^5 nodes in [34] batches/)
+    await look('go-back-faster')
     await tab.answer({}, 'Go back')
     await tab.see('Node operations')
     await hasSucceeded()
     await tab.go('clusters/demo')
     await tab.see('small · 20 GB')
+    expect((await operations())[0]?.maxUnavailable).toBe(2)
     expect((await stage.client.get(MANAGED_CLUSTERS, DEMO)).status?.formerSettings).toBeUndefined()
   })
 
@@ -286,7 +293,11 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
       (await stage.client.get(MANAGED_CLUSTERS, DEMO)).spec.nodeGroups.find(({ name }) => name === 'workers')?.settings
         .image
     await script({ [CLOUD_ANNOTATIONS.noRoom]: 'v9', [CLOUD_ANNOTATIONS.createTime]: '1h' })
-    await stage.api.call('rotateCluster', { params: { name: 'demo' }, body: { image: 'v9', groups: ['workers'] } })
+    const pace = { maxUnavailable: 1, maxSurge: 2 }
+    await stage.api.call('rotateCluster', {
+      params: { name: 'demo' },
+      body: { image: 'v9', groups: ['workers'], ...pace },
+    })
     await tab.page.getByRole('heading', { name: 'Rotation', exact: true }).waitFor()
     await tab.see(/is an extra machine, which is to replace worker-\d/)
     await look('extra-machine')
@@ -302,6 +313,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
     await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Roll nodes'])
     expect(await imageOfWorkers()).toBe('v1')
+    expect((await operations())[0]).toMatchObject(pace)
   })
 
   test('shows the Kubernetes version before and after an upgrade, and the revision of each member', async () => {
