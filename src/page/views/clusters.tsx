@@ -57,7 +57,7 @@ export const ClusterNotices = ({
     )}
     {lastError && shown?.phase !== 'Failed' && !shown?.message?.includes(lastError) && (
       <Notice tone="bad">
-        The last operation stopped: <Prose text={withoutCodes(lastError)} />
+        {cluster.operation ? 'An earlier' : 'The last'} operation stopped: <Prose text={withoutCodes(lastError)} />
       </Notice>
     )}
     {healthChecks

@@ -110,6 +110,10 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     const rest = [1, 2, 3, 4, 5].map((number) => `worker-${number}`).filter((name) => !finished.includes(name))
     expect(finished).not.toEqual([])
     await refuseStart(null)
+    const bake = (bakeTime: string | null) =>
+      stage.client.patch(MANAGED_CLUSTERS, DEMO, merge({ spec: { pace: { bakeTime } } }))
+    const { pace } = (await stage.client.get(MANAGED_CLUSTERS, DEMO)).spec
+    await bake('1h')
     await tab.go('clusters/demo')
     await tab.see('Zone a')
     await tab.press('Resume')
@@ -122,6 +126,10 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await tab.page.evaluate(`window.alarms = new Set(); new MutationObserver(() => {
       for (const notice of document.querySelectorAll('.batches .notice.bad')) alarms.add(notice.textContent)
     }).observe(document.body, { subtree: true, childList: true })`)
+    // The bake time holds the rollout after the failed node, which goes first, unless that is also the last one.
+    await tab.see(rest.length > 1 ? /^Waiting for .* of bake time/ : /^Succeeded$/)
+    await expect.poll(() => timesShown('operation stopped'), PATIENT).toBe(0)
+    await bake(pace.bakeTime ?? null)
     await tab.see(/^Succeeded$/)
     await tab.see('No workload went down')
     expect(await tab.page.evaluate('[...alarms]')).toEqual([])

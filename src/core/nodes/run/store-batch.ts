@@ -24,6 +24,7 @@ import { bounded } from '../state/stored-lists.ts'
 import { isStopping, withFailure } from './auto-freeze.ts'
 import type { Course, Supply } from './course.ts'
 import { turnsWith, withFinishedTurns } from './turns.ts'
+import { errorBeside } from './unrepaired.ts'
 
 /** What one reconcile has found out about a batch. */
 export interface Pass {
@@ -140,7 +141,13 @@ function write(facts: RunFacts, operation: OperationLock, ledger?: Ledger) {
       : notRestartedAfter(facts, operation.batch?.nodes ?? [])
   return setCluster(
     cluster,
-    omitUndefined<ManagedClusterStatus>({ ...cluster.status, ...ledger, notRestarted, operation }),
+    omitUndefined<ManagedClusterStatus>({
+      ...cluster.status,
+      ...ledger,
+      notRestarted,
+      lastError: errorBeside(facts, operation),
+      operation,
+    }),
   )
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { MAX_BATCH, type ManagedClusterStatus, type Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { ClusterNode } from '../model.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
 import { completedRestart, requestedRestart } from '../state/restart.ts'
@@ -21,6 +22,16 @@ export function unrepairedNodes(facts: RunFacts): ClusterNode[] {
     const awaitsRestart = requestedRestart(member) !== undefined && !completedRestart(facts, member)
     return !isServing(member) || awaitsRestart || replacementReasons(member, target).length > 0 ? member : []
   })
+}
+
+/**
+ * Returns the cluster's `lastError` to store with the operation's next lock. An earlier error goes when a node is done
+ * and no failed one is left, because it would otherwise be shown as the present until the operation ends.
+ */
+export function errorBeside(facts: RunFacts, next: OperationLock): string | undefined {
+  const { lastError } = facts.observed.cluster.status ?? {}
+  const hasFinishedNode = (next.done ?? 0) > (facts.lock.done ?? 0)
+  return hasFinishedNode && unrepairedNodes(facts).length === 0 ? undefined : lastError
 }
 
 /** Returns the failed nodes to record in the cluster's status when this operation releases it. */
