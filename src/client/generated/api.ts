@@ -2632,7 +2632,7 @@ export type Overview = {
     policy: PoolPolicy
     /** Type of its backend. */
     backend: string
-    /** Kubernetes version of new members. */
+    /** Kubernetes version of the revision that it serves. */
     version: string
     /** The most members that it may have. */
     limit: number

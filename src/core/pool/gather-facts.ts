@@ -2,6 +2,7 @@
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { heldBy, leaseUidOf } from '../instance/holder.ts'
 import { whyUnmanaged } from '../instance/unmanaged.ts'
@@ -19,7 +20,7 @@ import type { History } from './revisions/history.ts'
 import { whyWithdrawn } from './revisions/history.ts'
 import { advanceHistory, withFindingsOfPass } from './revisions/record.ts'
 import type { Substitute } from './revisions/serving.ts'
-import { substituteOf } from './revisions/serving.ts'
+import { substituteOf, withTemplate } from './revisions/serving.ts'
 import { revisionTrialOf } from './revisions/trial.ts'
 import { scheduleOf } from './schedule.ts'
 import { gatherSnapshots } from './snapshots/gather.ts'
@@ -128,4 +129,12 @@ function byBucket(members: readonly Member[]): Record<Bucket, Member[]> {
   }
   for (const member of members) by[member.bucket].push(member)
   return by
+}
+
+/** Returns the pool with the template that it serves, which is an earlier one while it is paused or falls back. */
+export function asServed(observed: PoolObserved, now: number): ClusterPool {
+  const { pool } = observed
+  // The facts are gathered only if they can matter, because that reads every member.
+  const fallback = (pool.status?.pause ?? pool.status?.trial) && gatherFacts(observed, now).fallback
+  return fallback ? withTemplate(pool, fallback.template.spec) : pool
 }

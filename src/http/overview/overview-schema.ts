@@ -21,7 +21,7 @@ const may = <const Verbs extends readonly [string, ...string[]]>(verbs: Verbs) =
 const PoolItem = object('One pool.', {
   ...PoolView.properties,
   backend: text('Type of its backend.'),
-  version: text('Kubernetes version of new members.'),
+  version: text('Kubernetes version of the revision that it serves.'),
   limit: count('The most members that it may have.'),
   pods: choice(['real', 'simulated', 'none'], 'Whether pods run in its members.'),
   addons: array(

@@ -19,6 +19,7 @@ import { isActive, phaseOf } from '../../core/lease/lease-state.ts'
 import { endedByOperator } from '../../core/lease/trouble.ts'
 import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
 import { currentHash } from '../../core/pool/explain-members.ts'
+import { asServed } from '../../core/pool/gather-facts.ts'
 import { isGolden, toMember } from '../../core/pool/member.ts'
 import { inPlainWords } from '../../core/pool/plain-words.ts'
 import { optionsInForce } from '../../core/pool/resolve-options.ts'
@@ -120,17 +121,16 @@ function poolEntry({ observePool, clock }: HttpDeps, applied: ClusterPool): Entr
   const pool = observed?.pool ?? applied
   const notes = observed === undefined ? [] : poolNotes(observed, clock.now())
   const { floor, ceiling } = optionsInForce(pool)
-  const backend = pool.spec.backend.type
+  const { spec } = observed === undefined ? pool : asServed(observed, clock.now())
+  const backend = spec.backend.type
   const embeddedPods = observed?.capabilities.gates.has('DeploymentReady') ? 'simulated' : 'none'
   const item = omitUndefined<Omit<Item<'pools'>, 'may'>>({
     ...poolView(pool),
     backend,
-    version: pool.spec.cluster.version,
+    version: spec.cluster.version,
     limit: ceiling,
     pods: backend === 'embedded' ? embeddedPods : 'real',
-    addons: pool.spec.addons.map(({ name, chart }) =>
-      chart?.version ? `${name} (${chart.name} ${chart.version})` : name,
-    ),
+    addons: spec.addons.map(({ name, chart }) => (chart?.version ? `${name} (${chart.name} ${chart.version})` : name)),
     floor,
     windowInForce: lineInForce(pool, clock.now()),
     notes: [...new Map(notes.map((note) => [note.reason, { ...note, message: inPlainWords(note.message) }])).values()],

@@ -391,6 +391,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await tab.see(/^Paused$/)
     await stage.patchPool('ci', { addons: [], cluster: { version: 'v1.36.5' } })
     await tab.see('Kubernetes v1.36.4 to v1.36.5')
+    await tab.see('embedded v1.36.4')
     await look('paused')
     await expect.poll(() => buttonsOf(viewerTab), PATIENT).toEqual(['Resume'])
     await viewerTab.press('Resume')
@@ -398,6 +399,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await viewerTab.answer({}, 'Resume')
     await viewerTab.see('Pool ci is resumed.')
     await completes(5)
+    await tab.see('embedded v1.36.5')
   })
 
   test('lists a schedule with the window in force, and keeps words whole on the smallest phone', async () => {
