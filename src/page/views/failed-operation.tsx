@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { DOWN, withoutCodes } from '../../api/causes.ts'
-import { remedyOf } from '../../api/remedy.ts'
+import { remedyOf, resumeCommand } from '../../api/remedy.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/operations.ts'
@@ -28,9 +28,13 @@ interface Props {
 
 const GO_BACK = 'Go back'
 
-/** Returns true if a cancellation has left some nodes of a rollout changed and others not, or its new settings unapplied. */
+/** Returns true if a cancellation has left some nodes of a rollout or an upgrade changed and others not, or its new settings unapplied. */
 const isCutShort = ({ phase, refused, type, progress }: OperationItem): boolean =>
-  phase === 'Cancelled' && !refused && type === 'Rollout' && progress !== undefined && progress.done < progress.total
+  phase === 'Cancelled' &&
+  !refused &&
+  (type === 'Rollout' || type === 'Upgrade') &&
+  progress !== undefined &&
+  progress.done < progress.total
 
 /** Returns the cluster's last operation if it has failed or was cut short, until another operation starts on the cluster. */
 export function stoppedOperation(
@@ -57,7 +61,7 @@ export function nextStep(operation: OperationItem, cluster: ClusterItem): string
   const back = wayBack(operation, cluster) && `choose ${GO_BACK}`
   const resume = mayResume(cluster, operation) && 'choose Resume'
   const either = (...steps: (string | false | undefined)[]): string => steps.filter(Boolean).join('; or ')
-  if (isCutShort(operation)) return either(resume, back) || undefined
+  if (isCutShort(operation)) return either(resume || `run \`${resumeCommand(operation)}\` to finish it`, back)
   const advice = remedyOf(operation)?.advice
   const onward = phase === 'Frozen' ? mayUnfreeze(cluster) && 'choose Unfreeze' : resume
   return remedy && advice && onward ? either(`${advice}, then ${onward}`, back) : remedy

@@ -324,6 +324,20 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     expect((await operations())[0]).toMatchObject(pace)
   })
 
+  test('says how to finish a cancelled rotation', async () => {
+    await script({ [CLOUD_ANNOTATIONS.createTime]: '1h' })
+    await stage.api.call('rotateCluster', { params: { name: 'demo' }, body: { image: 'v2', groups: ['workers'] } })
+    await tab.see('is an extra machine')
+    await tab.press('Cancel')
+    await tab.answer({}, 'Cancel the operation')
+    await tab.see(/^Cancelling$/)
+    await script({ [CLOUD_ANNOTATIONS.createTime]: '50ms' })
+    await tab.see('Next: run kobe node rotate demo --group workers to finish it; or choose Go back')
+    await look('cancelled-rotation')
+    await stage.kobe.cliOk('node', 'rotate', 'demo', '--group', 'workers', '--no-wait')
+    await hasSucceeded()
+  })
+
   test('shows the Kubernetes version before and after an upgrade, and the revision of each member', async () => {
     await stage.pool('ci', 2, { cluster: { version: 'v1.36.3' } })
     await tab.go('pools/ci')
