@@ -7,7 +7,7 @@ const LOOKS: readonly (readonly [Look, RegExp])[] = [
   [['good', 'check'], /^(Healthy|Ready|Running|Succeeded|Complete|InForce)$/],
   [['held', 'person'], /^(Leased|Bound)$/],
   [['warn', 'outdated'], /^(Outdated|Pinned|Restored)$/],
-  [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|Kept|Paused)$/],
+  [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|NodesLeftOut|Kept|Paused)$/],
   [['warn', 'clock'], /^(Pending|Queued|Untried)$/],
   [
     ['bad', 'alert'],
@@ -20,12 +20,16 @@ const LOOKS: readonly (readonly [Look, RegExp])[] = [
 /** Returns the colour and the icon of a state. A state that is not listed in `LOOKS` is shown as work in progress. */
 export const lookOf = (state: string): Look => LOOKS.find(([, states]) => states.test(state))?.[0] ?? ['busy', 'busy']
 
+/** Returns the words for a state. A skipped node is "left out" everywhere, as it is in the CLI and in notifications. */
+export const wordsOf = (state: string): string =>
+  state === 'Skipped' ? 'Left out' : state.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
+
 export function Badge({ state }: { state: string }) {
   const [tone, icon] = lookOf(state)
   return (
     <span class={`badge ${tone}`}>
       <Icon name={icon} />
-      {state.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}
+      {wordsOf(state)}
     </span>
   )
 }

@@ -9,7 +9,7 @@ import { ClusterNotices, headingOf, Summary } from './clusters.tsx'
 import { mayResume, stoppedOperation } from './failed-operation.tsx'
 import { FreezeAction } from './freeze.tsx'
 import { Nodes } from './nodes.tsx'
-import { kindOfOperation, Operation } from './operation.tsx'
+import { kindOfOperation, Operation, stateOfOperation } from './operation.tsx'
 import { RolloutDialog } from './rollout-dialog.tsx'
 
 type ClusterItem = Item<'clusters'>
@@ -72,21 +72,23 @@ function Tools({ cluster, canResume }: { cluster: ClusterItem; canResume: boolea
 
 function History({ operations }: { operations: readonly Item<'operations'>[] }) {
   if (operations.length === 0) return null
-  const newestFirst = operations.toSorted((a, b) => Date.parse(b.endedAt ?? '') - Date.parse(a.endedAt ?? ''))
+  const newestFirst = operations
+    .toSorted((a, b) => Date.parse(b.endedAt ?? '') - Date.parse(a.endedAt ?? ''))
+    .map((one) => ({ ...one, state: stateOfOperation(one), kind: kindOfOperation(one) }))
   return (
     <Card title="Earlier operations">
       <List class="rows earlier" items={newestFirst} first={5}>
-        {({ name, phase, refused, message, endedAt, requestedBy, ...kind }) => (
+        {({ name, message, endedAt, requestedBy, state, kind }) => (
           <>
             <div>
-              <strong>{kindOfOperation(kind)}</strong>
+              <strong>{kind}</strong>
               <p class="muted">
                 <a href={`#/operations/${name}`}>{name}</a>
                 {requestedBy && ` · by ${requestedBy}`}
               </p>
             </div>
             <span>
-              <Badge state={refused ? 'Refused' : phase} />
+              <Badge state={state} />
             </span>
             <span class="muted">{message && <Prose text={withoutCodes(message)} />}</span>
             <span class="muted end">

@@ -143,7 +143,7 @@ export const Summary = ({ operation, cluster }: SummaryProps) => (
         </span>
       )}
     </div>
-    {operation.phase !== 'Succeeded' && <Progress operation={operation} />}
+    {stateOfOperation(operation) !== 'Succeeded' && <Progress operation={operation} />}
     <Outages operation={operation} />
     {!operation.ended && <Waits waits={currentWaits(operation)} />}
   </>

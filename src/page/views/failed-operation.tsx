@@ -36,13 +36,21 @@ const isCutShort = ({ phase, refused, type, progress }: OperationItem): boolean 
   progress !== undefined &&
   progress.done < progress.total
 
-/** Returns the cluster's last operation if it has failed or was cut short, until another operation starts on the cluster. */
+/** Returns true if the operation's phase is Succeeded, although nodes that it was to change are left. */
+export const hasLeftNodesOut = ({ phase, progress, result }: Omit<OperationItem, 'may'>): boolean =>
+  phase === 'Succeeded' && Boolean(progress?.skipped || result?.leftOut)
+
+/** Nodes that only wait for the next maintenance window need nobody, so their operation does not count. */
+const hasLeftWork = (operation: OperationItem): boolean =>
+  hasLeftNodesOut(operation) && operation.result?.leftOut?.every(({ reason }) => reason === 'WindowClosed') !== true
+
+/** Returns the cluster's last operation if it has failed, was cut short or left nodes out, until another operation starts on the cluster. */
 export function stoppedOperation(
   { operation, lastOperation }: ClusterItem,
   operations: readonly OperationItem[],
 ): OperationItem | undefined {
   const last = operation === undefined ? operations.find(({ name }) => name === lastOperation?.name) : undefined
-  return last && (last.phase === 'Failed' || isCutShort(last)) ? last : undefined
+  return last && (last.phase === 'Failed' || isCutShort(last) || hasLeftWork(last)) ? last : undefined
 }
 
 export const mayResume = ({ may }: ClusterItem, stopped: OperationItem | undefined): boolean =>
@@ -61,7 +69,9 @@ export function nextStep(operation: OperationItem, cluster: ClusterItem): string
   const back = wayBack(operation, cluster) && `choose ${GO_BACK}`
   const resume = mayResume(cluster, operation) && 'choose Resume'
   const either = (...steps: (string | false | undefined)[]): string => steps.filter(Boolean).join('; or ')
-  if (isCutShort(operation)) return either(resume || `run \`${resumeCommand(operation)}\` to finish it`, back)
+  const finish = resume || `run \`${resumeCommand(operation)}\` to finish it`
+  if (isCutShort(operation)) return either(finish, back)
+  if (hasLeftWork(operation)) return `remove the cause, then ${finish}`
   const advice = remedyOf(operation)?.advice
   const onward = phase === 'Frozen' ? mayUnfreeze(cluster) && 'choose Unfreeze' : resume
   return remedy && advice && onward ? either(`${advice}, then ${onward}`, back) : remedy
@@ -75,7 +85,9 @@ export function Trouble({ operation, cluster }: Props) {
   const next = nextStep(operation, cluster)
   // The result's cause leaves out the outages, which stand beside this notice.
   const cause = (phase === 'Frozen' && describeFreeze(cluster)) || withoutCodes(result?.cause ?? message)
-  const alarms = (result?.headline?.split('. ') ?? []).filter((one) => !one.startsWith(DOWN) && !cause.includes(one))
+  // Without a cause, the message is shown, and that already has what the headline says.
+  const headline = result?.cause && result.headline
+  const alarms = (headline?.split('. ') ?? []).filter((one) => !one.startsWith(DOWN) && !cause.includes(one))
   return (
     <Notice tone={phase === 'Failed' ? 'bad' : 'warn'}>
       <p>

@@ -1,7 +1,7 @@
 /** Shows the nodes of a cluster, by group and zone. */
 import { plural } from '../../base/plural.ts'
 import type { Item } from '../live.ts'
-import { Badge, lookOf } from '../parts/badge.tsx'
+import { Badge, lookOf, wordsOf } from '../parts/badge.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Card, Empty, Filter, List, Loading, NoMatch, Remarks } from '../parts/layout.tsx'
 import { filtered, parameter } from '../route.ts'
@@ -36,7 +36,13 @@ export function Nodes({ cluster, nodes, steps, wereRestored }: NodesProps) {
     return { ...node, state: wereRestored && step === 'Failed' && own === 'Outdated' ? 'Restored' : (step ?? own) }
   })
   const zones = [...new Set(all.map(({ zone }) => zone))].sort()
-  const shown = filtered(all, ({ name, group, zone, state }) => [name, group, zone && `zone:${zone}`, state])
+  const shown = filtered(all, ({ name, group, zone, state }) => [
+    name,
+    group,
+    zone && `zone:${zone}`,
+    state,
+    wordsOf(state),
+  ])
   return (
     <Card title="Nodes" tools={<Filter of="nodes" />}>
       {nodes === undefined && <Loading what="nodes" />}
@@ -116,14 +122,17 @@ const Tiles = ({ nodes }: { nodes: readonly Node[] }) => (
       <li key={name} class={`node ${lookOf(state)[0]}`} title={outdated}>
         <Icon name={lookOf(state)[1]} />
         <strong>{name}</strong>
-        <span>{state}</span>
+        <span>{wordsOf(state)}</span>
       </li>
     ))}
   </ul>
 )
 
 const countsOf = (nodes: readonly Node[]) =>
-  [...Map.groupBy(nodes, ({ state }) => state)].map(([state, { length }]) => ({ state, text: `${length} ${state}` }))
+  [...Map.groupBy(nodes, ({ state }) => state)].map(([state, { length }]) => ({
+    state,
+    text: `${length} ${wordsOf(state)}`,
+  }))
 
 const dotClass = (state: string): string => `dot ${lookOf(state)[0]}${state === 'Outdated' ? ' outdated' : ''}`
 
@@ -132,7 +141,7 @@ function Dots({ nodes }: { nodes: readonly Node[] }) {
   return (
     <div class="tiles" role="img" aria-label={label.join(', ') || 'No nodes'}>
       {nodes.map(({ name, state }) => (
-        <span key={name} class={dotClass(state)} title={`${name}: ${state}`} />
+        <span key={name} class={dotClass(state)} title={`${name}: ${wordsOf(state)}`} />
       ))}
     </div>
   )

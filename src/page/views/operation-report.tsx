@@ -16,7 +16,7 @@ import {
 } from '../../wording/describe-report.ts'
 import { STAGES } from '../../wording/node-steps.ts'
 import { type Item, type Overview, useOverview, usePolled } from '../live.ts'
-import { Badge } from '../parts/badge.tsx'
+import { Badge, wordsOf } from '../parts/badge.tsx'
 import { Legend, TimeAxis } from '../parts/chart.tsx'
 import { Card, Filter, List, Loading, Notice, Remarks, View } from '../parts/layout.tsx'
 import { Sentence } from '../parts/prose.tsx'
@@ -152,8 +152,11 @@ function Chart({ report }: { report: OperationReport }) {
         {nodes.length === 0 && <p class="muted">There are no nodes to show.</p>}
         <List key={isDense} class="turns" items={numbered(rows)} first={isDense ? 8 : MAX_ROWS}>
           {({ item: node }) => (
-            <Row name={node.name} note={/^(Done|InProgress)$/.test(node.outcome) ? spanLength(node) : node.outcome}>
-              {node.steps.map((step) => bar(step, toneOf(step), step.step, step.reason))}
+            <Row
+              name={node.name}
+              note={/^(Done|InProgress)$/.test(node.outcome) ? spanLength(node) : wordsOf(node.outcome)}
+            >
+              {node.steps.map((step) => bar(step, toneOf(step), wordsOf(step.step), step.reason))}
             </Row>
           )}
         </List>
@@ -251,7 +254,7 @@ function Waits({ report }: { report: OperationReport }) {
             <div>
               <strong>{wait.node ?? 'The operation'}</strong>
               <p class="muted">
-                {wait.what} at {momentOf(Date.parse(report.from) + wait.startMs)}
+                {wordsOf(wait.what)} at {momentOf(Date.parse(report.from) + wait.startMs)}
               </p>
             </div>
             <span>{wait.durationMs > 0 && spanLength(wait)}</span>

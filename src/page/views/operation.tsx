@@ -7,7 +7,7 @@ import { plural } from '../../base/plural.ts'
 import { restOfRollout } from '../../client/resume-rollout.ts'
 import { currentWaits, isBlocked, obstacleOf, STAGES } from '../../wording/node-steps.ts'
 import { type Item, outage } from '../live.ts'
-import { Badge } from '../parts/badge.tsx'
+import { Badge, wordsOf } from '../parts/badge.tsx'
 import { Action, Dialog } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Card, Elapsed, List, Loading, Notice, Remarks } from '../parts/layout.tsx'
@@ -15,7 +15,7 @@ import { Batches, Moves, type Plan } from '../parts/plan.tsx'
 import { Prose } from '../parts/prose.tsx'
 import { call } from '../session.ts'
 import { now } from '../time.ts'
-import { Recovery, Trouble } from './failed-operation.tsx'
+import { hasLeftNodesOut, Recovery, Trouble } from './failed-operation.tsx'
 import { NODES_IN_PROGRESS } from './freeze.tsx'
 import { Outages } from './outages.tsx'
 import { Waits } from './waits.tsx'
@@ -23,7 +23,9 @@ import { Waits } from './waits.tsx'
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
 
-export function stateOfOperation({ phase, refused, ended, cancelRequested }: Omit<OperationItem, 'may'>): string {
+export function stateOfOperation(operation: Omit<OperationItem, 'may'>): string {
+  const { phase, refused, ended, cancelRequested } = operation
+  if (hasLeftNodesOut(operation)) return 'NodesLeftOut'
   if (refused) return 'Refused'
   if (cancelRequested && !ended) return 'Cancelling'
   return phase === 'Running' ? 'InProgress' : phase
@@ -89,7 +91,9 @@ export function Progress({ operation }: { operation: OperationItem }) {
   // The total is 0 until the operation has stored its settings and counted the nodes that lack them.
   if (!progress?.total) return null
   const { total, done, inFlight, failed, skipped } = progress
-  const others = Object.entries({ 'in progress': inFlight, failed, skipped }).filter(([, count]) => count > 0)
+  const others = Object.entries({ 'in progress': inFlight, failed, 'left out': skipped }).filter(
+    ([, count]) => count > 0,
+  )
   return (
     <div>
       <div class="heading">
@@ -159,7 +163,7 @@ function NodeSteps({ node, told, pods }: StepsProps) {
       </div>
       <div>{current === -1 ? <Badge state={step} /> : <ol class="stages">{stages}</ol>}</div>
       <p class="muted">
-        {step} {hasStopped ? '' : 'for '}
+        {wordsOf(step)} {hasStopped ? '' : 'for '}
         <Elapsed at={since} />
         {hasStopped && ' ago'}
         {waitingFor && !told?.includes(waitingFor) && <Prose text={`: ${waitingFor}`} />}

@@ -2,8 +2,10 @@
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
@@ -153,6 +155,35 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
     await hasSucceeded()
     await tab.go('clusters/demo')
     await tab.see('Zone a')
+  })
+
+  test('shows an operation that left a node out as no plain success, in any view', async () => {
+    const protect = (value: 'true' | null) =>
+      stage.client.patch(
+        NODES,
+        { name: 'worker-2' },
+        merge({ metadata: { annotations: { [Annotation.doNotDisrupt]: value } } }),
+      )
+    await protect('true')
+    const selector = { names: ['worker-1', 'worker-2'] }
+    const { name } = await stage.api.call('createOperation', {
+      body: { cluster: 'demo', type: 'Rollout', restart: {}, selector },
+    })
+    await hasSucceeded()
+    for (const view of [`operations/${name}`, 'clusters', 'clusters/demo']) {
+      await tab.go(view)
+      await tab.see(view === 'clusters' ? 'Existing clusters' : view === 'clusters/demo' ? 'Zone a' : 'Requested by')
+      await tab.see(/^Nodes left out$/)
+      await tab.see(/Left out: worker-2: .*do-not-disrupt/)
+      await look(`left-out-${view.split('/')[0]}`)
+    }
+    await tab.see(/^1 of 2 nodes done, 1 left out$/)
+    await tab.see('Next: remove the cause, then choose Resume')
+    await protect(null)
+    await tab.press('Resume')
+    await tab.answer({}, 'Resume')
+    await tab.page.locator('.earlier > li', { hasText: name }).getByText('Nodes left out', { exact: true }).waitFor()
+    await hasSucceeded()
   })
 
   test('lifts no freeze that its dialog has not shown', async () => {
