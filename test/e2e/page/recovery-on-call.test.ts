@@ -11,7 +11,7 @@ import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/ann
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { launchBrowser, openTab, type Tab } from '../../support/harness/browser.ts'
 import { DEMO, MACHINES, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
-import { lookAt } from '../../support/harness/page-look.ts'
+import { lookAt, lookWithLargeText } from '../../support/harness/page-look.ts'
 import { type PageStage, startPageStage } from '../../support/harness/page-stage.ts'
 import { needs } from '../../support/needs.ts'
 import { until } from '../../support/run.ts'
@@ -226,6 +226,8 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
       async () => ['Starting', 'Verifying'].includes((await operations())[0]?.nodes[0]?.step ?? ''),
       PATIENCE_MS,
     )
+    await tab.see(/^Verify$/)
+    await lookWithLargeText(tab, 'stages')
     await tab.press('Cancel')
     await tab.answer({}, 'Cancel the operation')
     await tab.press('Stop waiting')
