@@ -255,7 +255,7 @@ test('an earlier failure stays in lastError, and does not hide what this operati
   const status = { ...observed.cluster.status, failedNodes: ['w1'], lastError: 'NodeTimeout: w1' }
   const facts = runFacts({ ...observed, cluster: { ...observed.cluster, status } }, status.operation!, T0)
   expect(lastAction(facts, { phase: 'Succeeded', reason: 'Succeeded', message: '' })).toMatchObject({
-    status: { lastError: expect.stringMatching(/^Blocked: w1: .*Earlier: NodeTimeout: w1$/) },
+    status: { lastError: expect.stringMatching(/^Skipped: w1: .*Earlier: NodeTimeout: w1$/) },
   })
 })
 
