@@ -76,3 +76,7 @@ export const describeCauses = (nodes: readonly NodeAccount[]): string[] =>
   )
 
 export const namesOf = (nodes: readonly { readonly node: string }[]): string[] => nodes.map(({ node }) => node)
+
+/** Whether something has gone wrong on the node, as opposed to its turn not having come. */
+export const hasGoneWrong = ({ outcome }: Pick<NodeAccount, 'outcome'>): boolean =>
+  outcome === 'Failed' || outcome === 'Suspect' || outcome === 'Unknown'

@@ -57,13 +57,13 @@ export async function claim(session: Claiming, plan: RolloutPlan, nodes: readonl
   // The plan is checked again with fresh nodes, because a Kobe operator may have begun its own operation while the user was being asked.
   const fresh = await listNodes(cluster.client)
   const overtaken = session.overtaken?.record
-  requireAccepted(
-    completePlan({ plan, request, record: store.record, nodes: fresh, traced: fresh.filter(hasTraces), overtaken }),
-  )
+  const observed = { nodes: fresh, traced: fresh.filter(hasTraces), now: cluster.clock.now() }
+  requireAccepted(completePlan({ plan, request, record: store.record, overtaken, ...observed }))
   caller.cancel.throwIfAborted()
   refuseFrozen(session.lock.requests)
   await settleFormerRun(session, fresh)
   await store.save()
-  await takeOverCordons(cluster.client, store.record, fresh)
+  // The run that has yielded may have added its change to a cordon.
+  await takeOverCordons(cluster.client, store.record, overtaken ? await listNodes(cluster.client) : fresh)
   await reopenNodes(cluster.client, [...request.retry, ...outdatedNodes(store.record)])
 }

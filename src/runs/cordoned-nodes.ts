@@ -4,11 +4,12 @@ import type { Node } from '../api/builtin/node.ts'
 import { asTyped } from '../base/shell-quoted.ts'
 import { idleFacts } from '../controllers/cluster/members.ts'
 import { describeUnfinished, isLeftCordoned } from '../core/maintain/account.ts'
-import { leftCordonOf } from '../core/maintain/left-cordon.ts'
+import { lastTurnOf } from '../core/maintain/last-turn.ts'
+import { leftCordonsOf } from '../core/maintain/left-cordon.ts'
 import type { MaintainRequest } from '../core/maintain/maintain-request.ts'
 import { isSuspectOfRun } from '../core/maintain/node-changes.ts'
 import { staysCordoned } from '../core/maintain/plan-run-end.ts'
-import { isFinished, type RunRecord } from '../core/maintain/record.ts'
+import { changeOf, isFinished, isSameChange, type RunRecord } from '../core/maintain/record.ts'
 import { isRetired } from '../core/maintain/retired-nodes.ts'
 import { awaitsUncordon } from '../core/nodes/neighbours/guards.ts'
 
@@ -45,14 +46,25 @@ function staysExcluded(node: Node, record: RunRecord | undefined): boolean {
   )
 }
 
+/** Returns the changes that keep the node cordoned, unless this run's own unfinished command says more. */
+function awaitedOn(node: Node, record: RunRecord | undefined): string[] {
+  const command = record?.commands.get(node.metadata.name)
+  if (command !== undefined && !isFinished(command)) return []
+  const isDone = (change: string): boolean => !!command && !!record && isSameChange(change, changeOf(record.options))
+  // The run that has gone ahead of this one still has its own mark on the node.
+  const { change, outcome = 'Succeeded', run } = lastTurnOf(node) ?? {}
+  const ofOtherRun = change && outcome !== 'Succeeded' && run !== record?.id ? [change] : []
+  return [...new Set([...leftCordonsOf(node), ...ofOtherRun])].filter((one) => !isDone(one))
+}
+
 function whyCordoned(node: Node, record: RunRecord | undefined, request: MaintainRequest): string {
   const { name } = node.metadata
   const command = record?.commands.get(name)
   if (isSuspectOfRun(node) && !staysCordoned(node, record))
     return record?.options.retirement ? 'moved pods have failed on it' : 'its command has probably broken it'
-  const change = leftCordonOf(node)
-  if (change !== undefined)
-    return `the change ${change} has not succeeded on it, and its next success there lifts the cordon`
+  const awaited = awaitedOn(node, record)
+  if (awaited.length > 0)
+    return `the change ${awaited.join(' and ')} has not succeeded on it, and its next success there lifts the cordon`
   if (command === undefined) return 'there is no record of its command'
   if (isFinished(command) && isRetired(node)) return 'it is done, but `kobe node retire` has retired it'
   if (isFinished(command))

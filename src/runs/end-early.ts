@@ -14,7 +14,7 @@ import { verdictOf } from '../core/maintain/verdict.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { Choice } from './choose-nodes.ts'
 import { cordonedNodes, describeCordoned } from './cordoned-nodes.ts'
-import { keepHistory } from './history-store.ts'
+import { keepVerdict } from './history-store.ts'
 import { leftOutError } from './left-out.ts'
 import { leaveReceipts, listNodes } from './node-marks.ts'
 import { notifyOfEnd } from './notify.ts'
@@ -42,7 +42,7 @@ async function accountOfRefused({ request, cluster }: Session, isAlive: boolean)
 /** Tells the receivers of a refusal, and which nodes wait because of it. The cluster may be what refuses, so it may give no account. */
 export async function endRefused(session: Session, error: RunError): Promise<void> {
   if (!session.notifier.hasReceivers) return
-  const account = await accountOfRefused(session, error.advice.isIntended === true).catch((cause: unknown) => {
+  const account = await accountOfRefused(session, error.advice.waitsFor === 'WorkingRun').catch((cause: unknown) => {
     if (!isKubeError(cause)) throw cause
     return undefined
   })
@@ -70,6 +70,6 @@ export async function endWithoutOperation(
     if (!isKubeError(cause)) throw cause
     caller.say('Warning', `warning: a node may not say why it lacks the change: ${cause.message}`)
   })
-  if (leftNodes(account).length + receipts.length > 0) await keepHistory(session, record, account, verdict.event)
-  return await notifyOfEnd(session, { verdict, error, record, finished: 0 })
+  const told = leftNodes(account).length > 0 ? await keepVerdict(session, record, account, verdict) : verdict
+  return await notifyOfEnd(session, { verdict: told, error, record, finished: 0 })
 }

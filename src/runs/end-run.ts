@@ -1,6 +1,7 @@
 /** Ends a run of `kobe node maintain` or `retire` with its verdict, and says what is left to do. */
 
 import { remedyFor, withoutCodes } from '../api/causes.ts'
+import { describeCauses, hasGoneWrong, MAX_NAMED_NODES } from '../api/node-outcomes.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { plural } from '../base/plural.ts'
 import { someOf } from '../base/some-of.ts'
@@ -20,7 +21,7 @@ import { isKubeError } from '../kube/errors.ts'
 import type { Ending, RunResult } from './caller.ts'
 import { type CleanedUp, cleanUp, isPostponed } from './clean-up.ts'
 import type { Ended, Run } from './follow-run.ts'
-import { keepHistory } from './history-store.ts'
+import { keepVerdict } from './history-store.ts'
 import { leftOutError, nodesInTheWay } from './left-out.ts'
 import { unreleasedError, withRetries } from './session.ts'
 
@@ -92,9 +93,9 @@ async function conclude(run: Run, ended: Ended | undefined): Promise<Conclusion>
   try {
     const cleaned = await withRetries(run, () => cleanUp(run, ended))
     const conclusion = judge(run, ended, cleaned, errorOf(run, cleaned, ended))
-    await keepHistory(run, store.record, cleaned.account, conclusion.verdict.event)
+    const verdict = await keepVerdict(run, store.record, cleaned.account, conclusion.verdict)
     if (!cleaned.result.resumable) await withRetries(run, () => store.remove())
-    return conclusion
+    return { ...conclusion, verdict }
   } catch (error) {
     if (isKubeError(error)) return judge(run, ended, undefined, lostError(run, error.message))
     throw error
@@ -155,11 +156,14 @@ function failure(run: Run, cleaned: CleanedUp, ended: Ended, why: string | undef
   )
 }
 
+/** Failed nodes go last, so a night may end before their turn. It must not pass for a sound one. */
 function postponement(run: Run, cleaned: CleanedUp): RunError {
   const end = run.endsWithWindow ? 'the window has closed' : 'the time of --until has passed'
-  return new RunError('Postponed', `${end}, with ${plural(leftNodes(cleaned.account).length, 'node')} to go`, {
-    why:
-      run.lock.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`).join('; ') || undefined,
+  const left = leftNodes(cleaned.account)
+  const failed = left.filter(hasGoneWrong)
+  const freezes = run.lock.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`)
+  return new RunError(failed.length > 0 ? 'Failed' : 'Postponed', `${end}, with ${plural(left.length, 'node')} to go`, {
+    why: [...describeCauses(failed.slice(0, MAX_NAMED_NODES)), ...freezes].join('; ') || undefined,
     fix: howToGoOn(run, cleaned),
     isUnfinished: true,
   })

@@ -7,6 +7,7 @@ import type { Account } from '../core/maintain/account.ts'
 import { type History, type HistoryEntry, historyEntryOf, withEntry, withoutOldest } from '../core/maintain/history.ts'
 import { RunError } from '../core/maintain/maintain-request.ts'
 import { RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
+import type { Verdict } from '../core/maintain/verdict.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
@@ -66,19 +67,35 @@ export async function addToHistory(client: KubeClient, entry: HistoryEntry, atte
   }
 }
 
-/** Adds the run to the history. A failure is only a warning, because the roles of an earlier release lack that right. */
+/** Adds the run to the history, or else returns why not. That is only a warning, because the roles of an earlier release lack the right. */
 export async function keepHistory(
   { cluster, caller }: Session,
   record: RunRecord,
   account: Account,
   verdict: HistoryEntry['verdict'],
-): Promise<void> {
-  if (record.options.drill) return
+): Promise<string | undefined> {
+  if (record.options.drill) return undefined
   try {
     await addToHistory(cluster.client, historyEntryOf(record, account, verdict, cluster.clock.now()))
+    return undefined
   } catch (error) {
     if (!isKubeError(error) && !(error instanceof RunError)) throw error
     const fix = error instanceof RunError ? error.advice.fix : isKubeError(error, 'Forbidden') && GRANT_RIGHTS
-    caller.say('Warning', `warning: the history lacks ${record.id}: ${[error.message, fix].filter(Boolean).join('; ')}`)
+    const problem = [error.message, fix].filter(Boolean).join('; ')
+    caller.say('Warning', `warning: the history lacks ${record.id}: ${problem}`)
+    return problem
   }
+}
+
+/** Adds the run to the history, and returns the verdict to send. Nobody reads a schedule's terminal, so the verdict has the warning too. */
+export async function keepVerdict(
+  session: Session,
+  record: RunRecord,
+  account: Account,
+  verdict: Verdict,
+): Promise<Verdict> {
+  const problem = await keepHistory(session, record, account, verdict.event)
+  return problem === undefined
+    ? verdict
+    : { ...verdict, message: `${verdict.message}. The history lacks this run: ${problem}` }
 }

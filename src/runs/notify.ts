@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto'
 import { NAMESPACES } from '../api/builtin/core.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
+import { canonicalJson } from '../base/canonical-json.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { asTyped } from '../base/shell-quoted.ts'
 import { changeOfRequest } from '../core/maintain/going-ahead.ts'
@@ -14,7 +15,13 @@ import { isKubeError } from '../kube/errors.ts'
 import type { Caller, Ending, RunCluster } from './caller.ts'
 import { updateLease } from './run-lock.ts'
 import { type FailedReceiver, type LastEvent, RunNotifier } from './run-notifier.ts'
+import { readRun } from './run-store.ts'
 import type { Session } from './session.ts'
+
+/** The receivers have to be told of a cluster that does not answer, too. */
+function ignoreKubeError(error: unknown): undefined {
+  if (!isKubeError(error)) throw error
+}
 
 /**
  * Returns an ID of the cluster that is the same from every machine, so that a colleague's resume resolves the alert of
@@ -23,9 +30,7 @@ import type { Session } from './session.ts'
 export async function clusterId({ client, server }: Pick<RunCluster, 'client' | 'server'>): Promise<string> {
   const list = await client
     .list(NAMESPACES, { fieldSelector: `metadata.name=${RUN_OBJECT.namespace}` })
-    .catch((error: unknown) => {
-      if (!isKubeError(error)) throw error
-    })
+    .catch(ignoreKubeError)
   return list?.items[0]?.metadata.uid ?? hash('sha256', server).slice(0, 32)
 }
 
@@ -35,6 +40,19 @@ export const clusterNameOf = (
   { context }: Pick<RunCluster, 'context'>,
   uid: string,
 ): string => clusterName ?? (context === 'in-cluster' ? uid.slice(0, 8) : context)
+
+/** A resume need not repeat the selectors of its run, and still has to resolve that run's alert. */
+async function selectionOf(
+  request: MaintainRequest,
+  { client }: RunCluster,
+  receivers: readonly unknown[],
+): Promise<string | undefined> {
+  if (request.options.change === undefined || receivers.length === 0) return undefined
+  const stored = request.mode === 'resume' ? await readRun(client, []).catch(ignoreKubeError) : undefined
+  const { selector, groups } = stored?.record?.selection ?? request.selection
+  const isWhole = selector === undefined && groups?.join() === 'workers'
+  return isWhole ? undefined : hash('sha256', canonicalJson({ selector, groups })).slice(0, 8)
+}
 
 export async function createNotifier(
   request: MaintainRequest,
@@ -48,6 +66,7 @@ export async function createNotifier(
     cluster: { namespace: RUN_OBJECT.namespace, name: clusterNameOf(request, cluster, uid), uid },
     reason: request.options.reason,
     change: request.options.change,
+    selection: await selectionOf(request, cluster, receivers),
     type: request.verb === 'retire' ? 'Retirement' : 'Maintenance',
     unfreeze: `kobe node unfreeze --context ${request.clusterOptions.includes('--context') ? asTyped(cluster.context) : 'CONTEXT'}`,
     clock: cluster.clock,

@@ -33,6 +33,7 @@ interface NotifierOptions extends Pick<SendDeps, 'clock' | 'request'> {
   /** Why the user has started the run. */
   readonly reason: string | undefined
   readonly change: string | undefined
+  readonly selection: string | undefined
   /** The command line that lifts a freeze of the run. */
   readonly unfreeze: string
 }
@@ -133,8 +134,8 @@ export class RunNotifier {
   }
 
   #withPurpose({ name, uid }: Pick<OperationRef, 'name' | 'uid'>): OperationRef {
-    const { type, reason, change } = this.#options
-    return omitUndefined({ name, uid, type, reason, change })
+    const { type, reason, change, selection } = this.#options
+    return omitUndefined({ name, uid, type, reason, change, selection })
   }
 
   /** The operator's remedies name commands that need a Kobe server, and the operation's end is not the run's. */

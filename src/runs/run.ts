@@ -207,6 +207,7 @@ async function makePlan(run: Session & Found & Pick<Run, 'runner' | 'store'>, no
     nodes,
     traced: nodes.filter(hasTraces),
     overtaken: run.overtaken?.record,
+    now: run.cluster.clock.now(),
   })
   const planned = new Set(plannedNodes(plan))
   if (plan.refused === undefined)

@@ -58,7 +58,7 @@ export function refuseLiveRun(holder: string | undefined): void {
     throw new RunError('Refused', 'another run is working on this cluster', {
       why: `${holder} holds the lock`,
       fix: 'wait until it has ended; with --context, `kobe node status` shows it, and `kobe node cancel` stops it',
-      isIntended: true,
+      waitsFor: 'WorkingRun',
     })
 }
 
@@ -67,7 +67,7 @@ export function refuseFrozen({ freezes }: RunRequests): void {
     throw new RunError('Refused', 'runs are frozen in this cluster', {
       why: freezes.map((freeze) => `frozen ${describeRequest(freeze)}`).join('; '),
       fix: 'ask whoever froze it to run `kobe node unfreeze` with --context; nothing was changed',
-      isIntended: true,
+      waitsFor: 'Freeze',
     })
 }
 

@@ -122,7 +122,7 @@ export const Annotation = {
   runRequests: `${GROUP}/run-requests`,
   /** A JSON value that a Node keeps from its last turn in `kobe node maintain`: when, for how long, by whom, why, and how it ended. */
   lastMaintenance: `${GROUP}/last-maintenance`,
-  /** On a Node that a run has left cordoned: the change whose next success lifts that cordon. */
+  /** On a Node that a run has left cordoned: the changes, with commas between them, that have to succeed before Kobe lifts that cordon. */
   cordonedFor: `${GROUP}/cordoned-for`,
   /** A JSON list on a Node, with the last turn and the last success of each change of `kobe node maintain`. */
   receipts: `${GROUP}/change-receipts`,

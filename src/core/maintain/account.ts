@@ -12,6 +12,7 @@ import {
   type NodeAccount,
 } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { OperationResult } from '../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -21,7 +22,7 @@ import { nodeSaysDoNotDisrupt } from '../drain/do-not-disrupt.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
 import { describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
 import { failedTurns } from './failures.ts'
-import { leftCordonOf } from './left-cordon.ts'
+import { leftCordonsOf } from './left-cordon.ts'
 import { isSuspectOfRun, nodeChanges, nodesByName, nodesDownAgain, suspectsOfRun } from './node-changes.ts'
 import { staysCordoned } from './plan-run-end.ts'
 import { hasHadChange } from './receipts.ts'
@@ -45,7 +46,7 @@ export interface Account {
 interface Observed {
   readonly nodes: readonly Node[]
   readonly now: number
-  /** Whether a process is working on the run. */
+  /** Whether a process is working on the run. It is absent if the caller is that process, and is about to release the nodes. */
   readonly isAlive?: boolean
   /** The nodes that the plan leaves out, if no operation has begun. */
   readonly leftOut?: OperationResult['leftOut']
@@ -164,7 +165,7 @@ function dueNow(record: RunRecord, { nodes, now, unneeded }: Observed): string[]
 export const isLeftCordoned = (node: Node, record: RunRecord | undefined): boolean =>
   staysCordoned(node, record) ||
   isSuspectOfRun(node) ||
-  leftCordonOf(node) !== undefined ||
+  leftCordonsOf(node).length > 0 ||
   (node.spec?.unschedulable === true &&
     !record?.options.retirement &&
     record?.commands.has(node.metadata.name) === true)
@@ -180,14 +181,20 @@ export function accountOf(record: RunRecord, observed: Observed): Account {
       time: endedAt && formatTimestamp(Date.parse(endedAt)),
     })
   })
+  // A process that was killed has not lifted the cordon of the node that it was draining.
+  const isAbandoned = ({ metadata, spec }: Node): boolean =>
+    observed.isAlive === false &&
+    spec?.unschedulable === true &&
+    metadata.annotations?.[Annotation.maintenanceCordon] !== undefined &&
+    !isFinished(record.commands.get(metadata.name))
+  const isCordoned = (node: Node): boolean =>
+    (isLeftCordoned(node, record) || isAbandoned(node)) && !facts.inProgress.has(node.metadata.name)
   const isRetirement = record.options.retirement !== undefined
   const { joined } = isRetirement ? retirementResult(record, nodes, false) : facts.changes
   const named = new Set([...joined, ...unneeded, ...accounts.flatMap(({ node, isLeft }) => (isLeft ? node : []))])
   return {
     nodes: accounts,
-    cordoned: nodes.flatMap((node) =>
-      isLeftCordoned(node, record) && !facts.inProgress.has(node.metadata.name) ? node.metadata.name : [],
-    ),
+    cordoned: nodes.filter(isCordoned).map(({ metadata }) => metadata.name),
     joined,
     unneeded,
     dueNext: dueNow(record, observed).filter((name) => !named.has(name)),

@@ -11,6 +11,7 @@ import { named } from '../nodes/state/problem.ts'
 import { note } from '../nodes/state/step.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
 import { lastTurnOf, usualTurn } from './last-turn.ts'
+import { abandonedCommandOn, takeOverCordon } from './left-cordon.ts'
 import type { MaintainRequest } from './maintain-request.ts'
 import { plannedNodes } from './next-night.ts'
 import { describeDownAgain, hasRebootedSinceFinished, isChosen, nodesDownAgain } from './node-changes.ts'
@@ -25,8 +26,21 @@ interface Planned {
   readonly nodes: readonly Node[]
   /** The nodes that have taints or annotations of a rollout. */
   readonly traced: readonly Node[]
+  readonly now: number
   /** The scheduled run that this one is about to go ahead of. Its traces are removed first. */
   readonly overtaken?: RunRecord | undefined
+}
+
+/** Describes the commands of aborted runs that may still be running on the planned nodes. */
+function abandonedCommands({ plan, request, record, nodes, now }: Planned): string[] {
+  const planned = new Set(plannedNodes(plan).filter((name) => !request.retry.includes(name)))
+  return nodes.flatMap((node) => {
+    const { name } = node.metadata
+    const receipt = planned.has(name) ? abandonedCommandOn(node, record, now) : undefined
+    return receipt && receipt.run !== record.id
+      ? `a command of the aborted run ${receipt.run} may still be running on ${name}`
+      : []
+  })
 }
 
 const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
@@ -91,6 +105,14 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
       message: `${stuck.pod} would have no place (${stuck.reason}): add a worker, or relax that limit`,
     }
   },
+  function abandonedCommand(planned) {
+    const [message] = planned.request.isScheduled ? abandonedCommands(planned) : []
+    const fix =
+      'nobody attends a schedule, so it waits for --command-timeout; check the node, and repair it with a run of your own'
+    return message === undefined
+      ? undefined
+      : { reason: NodeReason.MaintenanceUnfinished, message: `${message}: ${fix}` }
+  },
   function tooMany({ plan }) {
     const message = `one run takes at most ${MAX_NODES} nodes: select fewer with --zone or --label`
     return plan.totalNodes > MAX_NODES ? { reason: NodeReason.SelectorRefused, message } : undefined
@@ -144,7 +166,7 @@ function downAgain({ record, nodes }: Planned): RolloutPlan['notes'] {
 
 function recurrence({ options: { change, isAppliedOnce } }: RunRecord): RolloutPlan['notes'] {
   const how = isAppliedOnce
-    ? 'is applied once, so the nodes that have it are left out'
+    ? 'is applied once, so the nodes that have it are not chosen; to repeat it, add --older-than 1s'
     : 'recurs, so a node that has had it can get it again'
   return change === undefined ? [] : [note(NodeReason.Entered, `the change ${change} ${how}`)]
 }
@@ -156,11 +178,15 @@ export function completePlan(planned: Planned): RolloutPlan {
     NodeReason.LocksUnknown,
     'package locks and shutdown inhibitors are not checked, because Kobe runs no pod on the nodes',
   )
+  const takenOver = new Set<unknown>(
+    planned.nodes.flatMap((node) => (takeOverCordon(planned.record, node) ? node.metadata.name : [])),
+  )
   const notes = planned.record.options.retirement
     ? plan.notes
     : [
-        ...plan.notes,
+        ...plan.notes.filter(({ reason, about }) => reason !== NodeReason.ForeignCordon || !takenOver.has(about?.name)),
         locks,
+        ...abandonedCommands(planned).map((message) => note(NodeReason.MaintenanceUnfinished, message, 'Warning')),
         ...recurrence(planned.record),
         ...downAgain(planned),
         ...secondTurns(planned.record),

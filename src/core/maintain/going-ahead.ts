@@ -88,6 +88,6 @@ export function requireOneOfBoth(request: MaintainRequest, ahead: RunRecord, wai
     throw new RunError('Refused', `the change ${first} has gone ahead of ${second}, and is unfinished`, {
       why: `it began at ${ahead.startedAt}`,
       fix: `finish ${first} with its own command line, or give it up with --abort --change ${first}`,
-      isBlocked: true,
+      waitsFor: 'OtherChange',
     })
 }

@@ -1,8 +1,9 @@
 /** Defines the history of a cluster's runs, which outlasts their records, their pods and their nodes. It has no argument of a command. */
 
 import type { Node } from '../../api/builtin/node.ts'
-import type { NodeAccount } from '../../api/node-outcomes.ts'
+import { hasGoneWrong, type NodeAccount } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
+import { compareNaturally } from '../../base/compare-naturally.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Account, doneNodes } from './account.ts'
 import { receiptsOf } from './receipts.ts'
@@ -21,12 +22,14 @@ export interface HistoryEntry {
   readonly endedAt: string
   /** `Killed` means that its process ended without a result. */
   readonly verdict: Verdict['event'] | 'Aborted' | 'Killed'
-  /** `Proven` if a moved pod has passed its soak since each part of the run changed its first node. It is absent if no node is done. */
+  /** `Proven` if a moved pod has passed its soak since each part of the run changed its first node. It is absent if no command has succeeded. */
   readonly proof?: 'Proven' | 'NotProven'
   /** The names of the user's checks that a successful operation had to pass. */
   readonly checks?: readonly string[]
   readonly overrides: readonly string[]
   readonly nodes: readonly Pick<NodeAccount, 'node' | 'outcome' | 'why' | 'time'>[]
+  /** The latest earlier parts that went wrong, with the nodes on which they did. A later success does not erase those. */
+  readonly earlier?: readonly Pick<HistoryEntry, 'endedAt' | 'verdict' | 'nodes'>[]
 }
 
 export interface History {
@@ -37,6 +40,7 @@ export interface History {
 }
 
 const MAX_CAUSE = 200
+const MAX_EARLIER_PARTS = 20
 
 export function historyEntryOf(
   record: RunRecord,
@@ -45,7 +49,7 @@ export function historyEntryOf(
   now: number,
 ): HistoryEntry {
   const { id, startedAt, options, parts = [], commands, operation } = record
-  const done = doneNodes(account).flatMap(({ node }) => commands.get(node) ?? [])
+  const done = doneNodes(account).flatMap(({ node, outcome }) => (outcome !== 'Assumed' && commands.get(node)) || [])
   const proof = done.every((command) => isProven(record, command)) ? 'Proven' : 'NotProven'
   return omitUndefined<HistoryEntry>({
     run: id,
@@ -59,10 +63,16 @@ export function historyEntryOf(
     proof: done.length === 0 ? undefined : proof,
     checks: operation?.result?.judgedBy,
     overrides: [...new Set(parts.flatMap(({ overrides }) => overrides?.join(' ') ?? []))],
-    nodes: account.nodes.map(({ node, outcome, why, time }) =>
-      omitUndefined({ node, outcome, why: why?.slice(0, MAX_CAUSE), time }),
-    ),
+    nodes: account.nodes
+      .toSorted((a, b) => compareNaturally(a.node, b.node))
+      .map(({ node, outcome, why, time }) => omitUndefined({ node, outcome, why: why?.slice(0, MAX_CAUSE), time })),
   })
+}
+
+function earlierParts({ earlier = [], endedAt, verdict, nodes }: HistoryEntry): NonNullable<HistoryEntry['earlier']> {
+  if (verdict === 'Unfinished') return earlier
+  const wrong = nodes.filter((one) => hasGoneWrong(one) || one.outcome === 'Outdated')
+  return [...earlier, { endedAt, verdict, nodes: wrong }].slice(-MAX_EARLIER_PARTS)
 }
 
 /** A record keeps only its latest parts, so the users and overrides of the former entry are kept. */
@@ -70,7 +80,8 @@ export function withEntry(history: History | undefined, entry: HistoryEntry): Hi
   const { completeSince = entry.startedAt, runs = [] } = history ?? {}
   const former = runs.find(({ run }) => run === entry.run)
   const all = (field: 'users' | 'overrides'): string[] => [...new Set([...(former?.[field] ?? []), ...entry[field]])]
-  const merged = { ...entry, users: all('users'), overrides: all('overrides') }
+  const earlier = former ? earlierParts(former) : []
+  const merged = { ...entry, users: all('users'), overrides: all('overrides'), ...(earlier.length > 0 && { earlier }) }
   return { completeSince, runs: [...runs.filter((one) => one !== former), merged] }
 }
 
@@ -82,7 +93,8 @@ export function withoutOldest({ completeSince, runs }: History): History {
 
 /**
  * Returns the runs that the nodes remember and the history lacks, with the time of their last turn. Such a run had no
- * right to write the history. `unfinished` are the runs that have not ended yet.
+ * right to write the history, or that was deleted since. A night that only skips nodes has no entry.
+ * `unfinished` are the runs that have not ended yet.
  */
 export function missingRuns(
   { completeSince, runs }: History,
@@ -90,7 +102,9 @@ export function missingRuns(
   unfinished: readonly string[],
 ): { run: string; time: string }[] {
   const known = new Set([...runs.map(({ run }) => run), ...unfinished])
-  const receipts = nodes.flatMap(receiptsOf).filter(({ run, time }) => !known.has(run) && time > completeSince)
+  const receipts = nodes
+    .flatMap(receiptsOf)
+    .filter(({ run, time, outcome }) => !known.has(run) && time > completeSince && outcome !== 'Skipped')
   const latest = new Map(receipts.toSorted((a, b) => a.time.localeCompare(b.time)).map(({ run, time }) => [run, time]))
   return [...latest].map(([run, time]) => ({ run, time }))
 }

@@ -1,25 +1,37 @@
 /**
- * Tracks the cordons that outlast their run. Such a cordon belongs to a change: it counts as somebody else's for every
+ * Tracks the cordons that outlast their run. Such a cordon belongs to the changes that have failed on the node: it counts as somebody else's for every
  * other change, and the next run of its own change takes it over, and lifts it after a success.
  */
 
 import type { Node } from '../../api/builtin/node.ts'
+import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { Annotation, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { currentBootId, isSuspectOfRun } from './node-changes.ts'
-import { receiptFor } from './receipts.ts'
+import { type Receipt, receiptFor } from './receipts.ts'
 import { type CommandRecord, changeOf, isFinished, isSameChange, type RunRecord, wayOfRun } from './record.ts'
 
-/** Returns the change for which Kobe has left the node cordoned. An operator that has cordoned the node since owns that cordon. */
-export function leftCordonOf({ metadata: { annotations = {} }, spec }: Node): string | undefined {
-  return spec?.unschedulable && annotations[Annotation.cordonedBy] === undefined
-    ? annotations[Annotation.cordonedFor]
-    : undefined
+/** Returns the changes for which Kobe has left the node cordoned. An operator that has cordoned the node since owns that cordon. */
+export function leftCordonsOf({ metadata: { annotations = {} }, spec }: Node): string[] {
+  const isLeft = spec?.unschedulable && annotations[Annotation.cordonedBy] === undefined
+  return (isLeft && annotations[Annotation.cordonedFor]?.split(',')) || []
 }
 
-/** A suspect node has rules of its own, which also lift its cordon. */
-const isLeftFor = ({ options }: RunRecord, node: Node): boolean =>
-  wayOfRun(options) === 'Maintain' && !isSuspectOfRun(node) && isSameChange(leftCordonOf(node) ?? '', changeOf(options))
+/** Whether the cordon waits for this change alone. A suspect node has rules of its own, which also lift its cordon. */
+function isLeftFor({ options }: RunRecord, node: Node): boolean {
+  const [change = '', another] = leftCordonsOf(node)
+  return (
+    wayOfRun(options) === 'Maintain' && !isSuspectOfRun(node) && !another && isSameChange(change, changeOf(options))
+  )
+}
+
+/** Returns the receipt of a command that an aborted run has left on the node, and that may still be running there. */
+export function abandonedCommandOn(node: Node, { options }: RunRecord, now: number): Receipt | undefined {
+  const timeoutMs = parseDuration(options.commandTimeout) ?? 0
+  return leftCordonsOf(node)
+    .flatMap((change) => receiptFor(node, change) ?? [])
+    .find(({ outcome, time }) => outcome === 'Unknown' && now < Date.parse(time) + timeoutMs)
+}
 
 /** Returns the record in which the planned nodes with such a cordon are like those whose command has failed in this run. */
 export function withLeftCordons(record: RunRecord, nodes: readonly Node[], planned: ReadonlySet<string>): RunRecord {

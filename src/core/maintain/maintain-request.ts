@@ -44,10 +44,8 @@ interface Advice {
   readonly why?: string | undefined
   /** Set if `why` has output of the user's commands, and so must not be sent anywhere. */
   readonly quotesOutput?: true
-  /** Set if a freeze or a working run causes the refusal, so that nobody needs to be paged. */
-  readonly isIntended?: true
-  /** Set if the run only has to wait for another change, which somebody has left unfinished. */
-  readonly isBlocked?: true
+  /** What a refused run only has to wait for. Nobody is paged for the first two, because somebody has chosen them. */
+  readonly waitsFor?: 'Freeze' | 'WorkingRun' | 'OtherChange'
   /** What to do. It has no word of the user's commands, and so may be sent and written to a report. */
   readonly fix?: string | undefined
   /** Set if `fix` says how to continue, repeat or give up the run. */

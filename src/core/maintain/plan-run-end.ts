@@ -17,8 +17,9 @@ import { untaintNode } from '../nodes/neighbours/node-labels.ts'
 import { type Guard, type NodeWrite, releaseNode } from '../nodes/state/action.ts'
 import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
 import { suspectNode, suspicionOf } from '../nodes/state/suspect.ts'
+import { leftCordonsOf } from './left-cordon.ts'
 import { isSubjectOf } from './node-changes.ts'
-import { changeOf, isFinished, type RunRecord, wayOfRun } from './record.ts'
+import { changeOf, isFinished, isSameChange, type RunRecord, wayOfRun } from './record.ts'
 import { giveBackRetired, isRetired, markAsRetired, type RetirementChange } from './retired-nodes.ts'
 
 export interface RunEnd {
@@ -57,15 +58,23 @@ export function staysCordoned(node: Node, record: RunRecord | undefined): boolea
 
 const dropsMarks = ({ isFinal, yields = false }: RunEnd): boolean => isFinal || yields
 
-/** Returns the patch that says for which change the node stays under Kobe's cordon, or that it no longer does. */
-export function planLeftCordon(node: Node, end: RunEnd): { annotations: Record<string, string | null> } | undefined {
+/** Returns the changes that have yet to succeed on the node before Kobe lifts its cordon, once this run has released it. */
+function awaitedChanges(node: Node, end: RunEnd): string[] {
   const { record } = end
-  const { [Annotation.maintenanceCordon]: cordon, [Annotation.cordonedFor]: change } = node.metadata.annotations ?? {}
-  const isLeft = dropsMarks(end) && cordon !== undefined && staysCordoned(node, record)
-  if (isLeft && record && wayOfRun(record.options) === 'Maintain')
-    return { annotations: { [Annotation.cordonedFor]: changeOf(record.options) } }
-  const isOver = change !== undefined && (!node.spec?.unschedulable || cordon !== undefined)
-  return isOver ? { annotations: { [Annotation.cordonedFor]: null } } : undefined
+  // A run sets its own cordon only on a node that somebody has uncordoned, which has ended all earlier claims.
+  const isOurs = node.metadata.annotations?.[Annotation.maintenanceCordon] !== undefined
+  const before = isOurs ? [] : leftCordonsOf(node)
+  if (record === undefined || wayOfRun(record.options) !== 'Maintain') return before
+  const change = changeOf(record.options)
+  const others = before.filter((one) => !isSameChange(one, change))
+  if (dropsMarks(end) && staysCordoned(node, record) && (isOurs || before.length > 0)) return [...others, change]
+  return others.length > 0 && isFinished(record.commands.get(node.metadata.name)) ? others : before
+}
+
+export function planLeftCordon(node: Node, end: RunEnd): { annotations: Record<string, string | null> } | undefined {
+  const changes = awaitedChanges(node, end).join() || null
+  const isCurrent = changes === (node.metadata.annotations?.[Annotation.cordonedFor] ?? null)
+  return isCurrent ? undefined : { annotations: { [Annotation.cordonedFor]: changes } }
 }
 
 /** Returns true if the run has retired the node, and is not being aborted with `--abort`. */

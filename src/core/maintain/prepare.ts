@@ -82,12 +82,15 @@ export function refuseOtherChange(request: MaintainRequest, stored: FoundRun): v
 
 /**
  * Returns the record with the digest of the request's command, unless it is a retirement. If the same command line continues the run,
- * nodes that got other arguments are then due again. Another program gets here only if the user has accepted it with `--resume`.
+ * nodes that got other arguments are then due again. Another program gets here only with `--resume`, with which
+ * the user accepts those nodes as they are, unless the change has a name that they would then lack.
  */
 function withCommandOf(request: MaintainRequest, record: RunRecord, { nodes, digestFor }: Circumstances): RunRecord {
   if (record.options.retirement || record.options.drill || request.command.length === 0) return record
   const next = { ...record, options: { ...record.options, commandDigest: digestFor(record.id) } }
-  return isRepeatable(request) && record.options.program === request.program ? withChangedCommand(next, nodes) : next
+  const repeats =
+    request.options.change !== undefined || (request.isScheduled && record.options.program === request.program)
+  return repeats ? withChangedCommand(next, nodes) : next
 }
 
 /** Returns the program with which `--scheduled` began the run, if the request has a different one, as another schedule would. */
@@ -109,6 +112,7 @@ export function asScheduledResume<Found extends FoundRun>(
   stored: Found,
 ): [MaintainRequest, Found] {
   const record = readable(stored)
+  if (record.options.change !== undefined) refuseOtherChange(request, stored)
   if (request.isScheduled && !record.options.scheduled) refuseUnfinished(stored, 'that --scheduled did not begin')
   refuseOtherChange(request, stored)
   if (!sameStatus(request.selection, record.selection)) refuseUnfinished(stored, 'with other selectors')

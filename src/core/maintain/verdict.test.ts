@@ -28,14 +28,20 @@ test.each<[string, Partial<Parameters<typeof verdictOf>[0]>, string, boolean, st
   ['a schedule leaves out one of two', { finished, account, error: error('Failed') }, 'Failed', false],
   [
     'a command fails',
-    { account, error: error('Failed'), operation: { hasSucceeded: false, details: 'a has failed' } },
+    { finished, account, error: error('Failed'), operation: { hasSucceeded: false, details: 'a has failed' } },
     'Failed',
     false,
     'a has failed. 1 of 2 nodes done. Blocked: b',
   ],
+  [
+    'only a drain is blocked',
+    { account, error: error('Failed'), operation: { hasSucceeded: false, details: '' } },
+    'Blocked',
+    true,
+  ],
   ['a schedule is refused', { error: error('Refused') }, 'Refused', true, 'it ends: the cause'],
-  ['a freeze refuses it', { error: error('Refused', { isIntended: true }) }, 'Refused', false],
-  ['another change is unfinished', { error: error('Refused', { isBlocked: true }) }, 'Blocked', true],
+  ['a freeze refuses it', { error: error('Refused', { waitsFor: 'Freeze' }) }, 'Refused', false],
+  ['another change is unfinished', { error: error('Refused', { waitsFor: 'OtherChange' }) }, 'Blocked', true],
   ['a person is refused', { error: error('Refused'), isScheduled: false }, 'Refused', false],
 ])('the verdict if %s', (_name, end, ...[event, isUrgent, words = '']) => {
   const { message = '', ...verdict } = verdictOf({ ...BASE, ...end })

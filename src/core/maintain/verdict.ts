@@ -1,7 +1,7 @@
 /** Decides what people are told of a run's end. Its operation alone does not say that, because it also succeeds when time runs out. */
 
 import { withoutCodes } from '../../api/causes.ts'
-import { describeCauses, MAX_NAMED_NODES, type NodeAccount } from '../../api/node-outcomes.ts'
+import { describeCauses, hasGoneWrong, MAX_NAMED_NODES, type NodeAccount } from '../../api/node-outcomes.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../base/plural.ts'
 import { type Account, describeAccount, leftNodes } from './account.ts'
@@ -45,19 +45,26 @@ const describeError = ({ message, advice: { why, quotesOutput } }: RunError): st
 
 function judgeRefusal(error: RunError, isScheduled: boolean): Judgement {
   const cause = describeError(error)
-  if (error.advice.isBlocked && isScheduled)
+  if (error.advice.waitsFor === 'OtherChange' && isScheduled)
     return { event: 'Blocked', reason: NodeReason.ClusterBusy, cause, urgent: true }
-  const isUrgent = isScheduled && !error.advice.isIntended
+  const isUrgent = isScheduled && error.advice.waitsFor === undefined
   return { event: 'Refused', reason: NodeReason.PreflightFailed, cause, ...(isUrgent && { urgent: true }) }
 }
 
+function isOnlyBlocked(account: Account | undefined): boolean {
+  const left = account ? leftNodes(account) : []
+  return left.some(({ outcome }) => outcome === 'Blocked') && !left.some(hasGoneWrong)
+}
+
 /** The error of a run that has begun may quote a check's output, so only the operation's own words give the cause. */
-function judgeStop({ error, operation, isScheduled }: EndOfRun): Judgement | undefined {
+function judgeStop({ error, operation, isScheduled, finished, account }: EndOfRun): Judgement | undefined {
   if (error?.kind === 'Refused' || error?.kind === 'Denied') return judgeRefusal(error, isScheduled)
   const { reason = NodeReason.Cancelled, details = '' } = operation ?? {}
   if (error?.kind === 'Interrupted') return { event: 'Cancelled', reason, cause: error.message, details: [details] }
   if (error?.kind === 'Lost') return { event: 'Failed', reason, cause: error.message }
-  return operation?.hasSucceeded === false ? { event: 'Failed', reason, cause: details } : undefined
+  if (operation?.hasSucceeded !== false) return undefined
+  const isBlocked = isScheduled && finished === 0 && isOnlyBlocked(account)
+  return { reason, cause: details, ...(isBlocked ? { event: 'Blocked', urgent: true } : { event: 'Failed' }) }
 }
 
 /** Judges a run that nothing has stopped, and that has nodes left. */
@@ -67,7 +74,7 @@ function judgeLeft({ finished, error, operation, isScheduled }: EndOfRun, left: 
   const details = operation ? [operation.details] : causes
   const reason = left.find((one) => one.reason)?.reason ?? NodeReason.WindowClosed
   const toGo = `${plural(left.length, 'node')} to go`
-  if (finished > 0 || (hasFailed && !isScheduled))
+  if (finished > 0 || (hasFailed && (!isScheduled || left.some(hasGoneWrong))))
     return { event: hasFailed ? 'Failed' : 'Unfinished', reason, cause: toGo, details }
   const last = operation?.lastState ? `Its last state was: ${withoutCodes(operation.lastState)}` : ''
   return {

@@ -3,7 +3,7 @@ import { withoutCodes } from '../../api/causes.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { NOTIFICATION_EVENTS, type NotificationEvent, type Receiver } from '../../api/v1alpha1/notifications.ts'
 import { assertNever } from '../../base/assert-never.ts'
-import type { Notification } from './transitions.ts'
+import type { Notification, OperationRef } from './transitions.ts'
 
 export interface ClusterRef {
   readonly namespace: string
@@ -112,18 +112,20 @@ const escapeSlack = (text: string): string =>
 const isInformational = (event: NotificationEvent): boolean =>
   ![...NEEDS_A_PERSON, ...RESOLVES, ...ABOUT_THE_CLUSTER, ...ABOUT_DUE_WORK].includes(event)
 
+/** A named change has an alert of its own for each choice of nodes, so that a quick fix or a narrow run does not resolve a failed update. */
+const ofChange = ({ change, selection }: OperationRef): string =>
+  change === undefined ? '' : ['', 'change', change.toLowerCase(), selection ?? []].flat().join('/')
+
 /**
  * Returns the PagerDuty events for a notification. Each cluster has up to four alerts. All its operations share one, so
  * that a later operation resolves the alert of a failed one. The second is for the cluster's state, and the third for
  * blocked work. Informational events use a fourth, because triggering an alert that is already open notifies nobody.
- * A named change has an alert of its own, so that the success of a quick fix does not resolve a failed update.
  */
 function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notification: Notification): object[] {
   const { time, operation, reason, message, remedy } = notification
   const event = countsAs(notification)
   const subject = ABOUT_DUE_WORK.includes(event) ? '/blocked' : '/state'
-  const ofChange = operation?.change === undefined ? '' : `/change/${operation.change.toLowerCase()}`
-  const key = `kobe/${cluster.uid}${operation === undefined ? subject : ofChange}`
+  const key = `kobe/${cluster.uid}${operation === undefined ? subject : ofChange(operation)}`
   if (RESOLVES.includes(event) || event in ENDS) {
     const keys = operation !== undefined && events.some(isInformational) ? [key, `${key}/info`] : [key]
     return keys.map((one) => ({ event_action: 'resolve', dedup_key: one }))

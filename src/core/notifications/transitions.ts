@@ -22,6 +22,8 @@ export interface OperationRef {
   readonly reason?: string
   /** The change of a run, if the user has named it. */
   readonly change?: string
+  /** A digest of the selectors of a named change, if it has any. */
+  readonly selection?: string
 }
 
 export interface Notification {

@@ -192,7 +192,8 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await expectEnd(world.maintain('--command-timeout 3s'), 9, 'its command was ended at --command-timeout')
     expect(world.read('ended')).toBe('yes\n')
     await expectEnd({ ended: world.abort() }, 0, 'worker-1 stays cordoned')
-    expect([world.ran(), await world.leftovers()]).toEqual([['worker-1'], leftOutOfService('worker-1')])
+    const left = (await world.leftovers()).sort()
+    expect([world.ran(), left]).toEqual([['worker-1'], leftOutOfService('worker-1').sort()])
   })
 
   test('a lost cordon is set again, and the result names the pods that arrived', async () => {

@@ -38,8 +38,8 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
     name: 'a night that its window ends pages somebody',
     breaks: 'NoFalseAlarm',
     file: 'src/core/maintain/verdict.ts',
-    find: 'finished > 0 || (hasFailed && !isScheduled)',
-    replace: 'hasFailed && !isScheduled',
+    find: 'finished > 0 || (hasFailed',
+    replace: '(hasFailed',
     worlds: ['6'],
   },
 ]

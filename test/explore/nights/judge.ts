@@ -49,8 +49,12 @@ function untruthsAboutNodes(night: Night, nights: readonly Night[]): (string | f
     (one) => night.claimed.includes(one.node) && !successes.some((s) => isOf(one, s)),
   )
   const hasEnded = night.exit !== 'Killed'
+  const isCalledSound = night.exit === 'Ok' || hasBeaten(night)
   return [
     hasEnded && hidden.length > 0 && `the command has failed on ${hidden}, and the message does not say so`,
+    isCalledSound &&
+      /(Failed|Suspect|Unknown): /.test(message) &&
+      'the night passes for sound, although a node has failed',
     belittled.length > 0 && `${belittled} are patched, and the message says otherwise`,
     last !== undefined && unnamed.length > 0 && `${unnamed} stay cordoned, and the message does not say so`,
     invented.length > 0 &&

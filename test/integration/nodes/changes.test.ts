@@ -180,3 +180,55 @@ test('the nodes that got an earlier command lack the change, also after an abort
     failing.clear()
     expect((await night({ script: 'edited' })).ran.toSorted()).toEqual(cell.chosen)
   }))
+
+test('a night that ends before the turn of a failed node does not pass for a sound one', () =>
+  inNights(async ({ night, failing }) => {
+    failing.add('worker-1')
+    await night({ options: { maxFailed: 1 } })
+    const { ran, exit, last } = await night({ options: { maxFailed: 1 }, windows: [{ start: '03:00', end: '03:01' }] })
+    expect([ran.includes('worker-1'), ran.length > 0, exit, last.event]).toEqual([false, true, 'Failed', 'Failed'])
+  }))
+
+test('a node on which two changes have failed stays cordoned until both have succeeded', () =>
+  inNights(async (nights) => {
+    const { world, night, run, failing } = nights
+    const selector = { names: ['worker-1'] }
+    failing.add('worker-1')
+    await run({ ...FIX, selector })
+    await abortVirtually(world, 'maintain')
+    await night({ selector })
+    failing.clear()
+    const urgent = await run({ ...FIX, selector })
+    expect([urgent.exit, urgent.last.message, outOfService(nights)]).toEqual([
+      'Ok',
+      expect.stringContaining('Still cordoned'),
+      ['worker-1'],
+    ])
+    expect([(await night({ selector })).exit, outOfService(nights)]).toEqual(['Ok', []])
+    const { runs } = (await readHistory(world.api.client()))!
+    expect(runs.at(-1)).toMatchObject({
+      verdict: 'Succeeded',
+      earlier: [{ verdict: 'Failed', nodes: [{ outcome: 'Failed' }] }],
+    })
+  }))
+
+test('a schedule does not overlap the command of an aborted run', () =>
+  inNights(async ({ world, cell, night, run }) => {
+    let calls = 0
+    await night({ command: () => cell.clock.after(10_000 * ++calls).then(() => 0), diesWhen: () => calls === 1 })
+    await abortVirtually(world, 'maintain')
+    const again = await run({ options: { scheduled: true, change: 'os-updates' } })
+    expect([again.ran, again.message]).toEqual([[], expect.stringContaining('may still be running on worker-1')])
+    expect((await night()).ran).toHaveLength(4)
+  }))
+
+test('a run on some nodes has another alert than one on all', () =>
+  inNights(async ({ run }) => {
+    const receivers = [{ name: 'pager', type: 'pagerDuty' }] as const
+    const narrow = await run({ ...FIX, receivers, selector: { names: ['worker-1'] } })
+    const whole = await run({ ...FIX, receivers })
+    expect([narrow.last.dedup_key, whole.last.dedup_key]).toEqual([
+      expect.stringMatching(/cve-1\/\w{8}$/),
+      expect.stringMatching(/cve-1$/),
+    ])
+  }))

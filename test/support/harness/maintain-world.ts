@@ -46,7 +46,7 @@ export async function leftoversIn(client: KubeClient): Promise<string[]> {
 
 /** Returns what `leftoversIn` lists for a node that stays cordoned and out of the load balancers after its run. */
 export const leftOutOfService = (node: string): string[] =>
-  [Label.excludeFromLoadBalancers, Annotation.excludedAt, Annotation.excludedFor, 'cordon'].map(
+  [Label.excludeFromLoadBalancers, Annotation.excludedAt, Annotation.excludedFor, Annotation.cordonedFor, 'cordon'].map(
     (key) => `${node}: ${key}`,
   )
 

@@ -136,7 +136,7 @@ function adviceFor({ request }: Terminal, { cordoned, suspects: all }: Abort): s
   const next = request.verb === 'maintain' ? ', or until a new run has repaired it. That run takes it first' : ''
   return [
     others.length > 0 &&
-      `Check ${named(others)}, and then run \`kubectl uncordon NODE${clusterWords(request)}\` for each${request.verb === 'maintain' ? ', or let a new run of the same change repair them' : ''}. An autoscaler may now remove them.`,
+      `Check ${named(others)}. Once you are sure of a node, run \`kubectl uncordon NODE${clusterWords(request)}\`${request.verb === 'maintain' ? ', or let its change repair it' : ''}. An autoscaler may now remove them.`,
     ...suspects.map((name) => `${name} stays suspect until you uncordon it${next}.`),
   ].filter((line) => line !== false)
 }

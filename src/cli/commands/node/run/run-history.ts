@@ -19,11 +19,15 @@ function chosenRuns(input: CommandInput, runs: readonly HistoryEntry[], now: num
   const change = changeOption(input)
   const names = givenList(input, 'node')
   const since = now - (durationOption(input, 'since') ?? now)
+  const ofNodes = <Part extends Pick<HistoryEntry, 'nodes'>>(part: Part): Part => ({
+    ...part,
+    nodes: part.nodes.filter(({ node }) => names?.includes(node) !== false),
+  })
   return runs
     .filter(
       (run) => Date.parse(run.endedAt) >= since && (change === undefined || isSameChange(run.change ?? '', change)),
     )
-    .map((run) => (names ? { ...run, nodes: run.nodes.filter(({ node }) => names.includes(node)) } : run))
+    .map((run) => ({ ...ofNodes(run), ...(run.earlier && { earlier: run.earlier.map(ofNodes) }) }))
     .filter(({ nodes }) => names === undefined || nodes.length > 0)
 }
 
@@ -44,9 +48,11 @@ export async function historyOf({ client, clock, context, server }: UserCluster,
 
 type HistoryView = Awaited<ReturnType<typeof historyOf>>
 
-function describeNodes({ nodes }: HistoryEntry): string {
+function describeNodes({ nodes, earlier = [] }: HistoryEntry): string {
   const succeeded = nodes.filter(({ outcome }) => outcome === 'Succeeded').length
-  return [`${succeeded} of ${nodes.length} succeeded`, ...describeOutcomes(nodes)].join('. ')
+  const before =
+    earlier.length === 0 ? [] : [`Earlier parts: ${[...new Set(earlier.map(({ verdict }) => verdict))].join(', ')}`]
+  return [`${succeeded} of ${nodes.length} succeeded`, ...describeOutcomes(nodes), ...before].join('. ')
 }
 
 const describeProof = ({ proof, checks = [] }: HistoryEntry): string | undefined =>
@@ -58,7 +64,7 @@ export function printHistory({ output, format }: CommandContext, input: CommandI
   if (missing.length > 0)
     output.say(
       '',
-      `It lacks ${plural(missing.length, 'run')} that the nodes remember: ${someOf(missing)}. A run needs the roles of deploy/rbac/maintain.yaml to write it.`,
+      `It lacks ${plural(missing.length, 'run')} that the nodes remember: ${someOf(missing)}. Either it was deleted, or they lacked the roles of deploy/rbac/maintain.yaml.`,
     )
   if (unfinished.length > 0) output.say('', `Unfinished, so that its entry may still change: ${unfinished.join(', ')}.`)
   output.section(
@@ -81,8 +87,15 @@ export function printHistory({ output, format }: CommandContext, input: CommandI
   if (format !== 'wide' && input.options.node === undefined) return
   output.section(
     ['NODE', 'CHANGE', 'OUTCOME', 'TIME', 'RUN', 'WHY'],
-    runs.flatMap(({ run, change, command, nodes }) =>
-      nodes.map(({ node, outcome, time = '-', why = '-' }) => [node, change ?? command, outcome, time, run, why]),
+    runs.flatMap(({ run, change, command, nodes, earlier = [] }) =>
+      [...earlier.flatMap((part) => part.nodes), ...nodes].map(({ node, outcome, time = '-', why = '-' }) => [
+        node,
+        change ?? command,
+        outcome,
+        time,
+        run,
+        why,
+      ]),
     ),
   )
 }

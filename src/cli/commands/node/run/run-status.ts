@@ -9,7 +9,7 @@ import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
 import { accountOf, describeAccount, doneNodes } from '../../../../core/maintain/account.ts'
 import { type LastTurn, lastSuccessOf, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
-import { leftCordonOf } from '../../../../core/maintain/left-cordon.ts'
+import { leftCordonsOf } from '../../../../core/maintain/left-cordon.ts'
 import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
 import { receiptsOf } from '../../../../core/maintain/receipts.ts'
@@ -116,7 +116,7 @@ function nodeView(node: Node, now: number) {
     ...(turn as Partial<LastTurn>),
     succeededAt: lastSuccessOf(lastTurnOf(node), now),
     outcome: isSuspectOfRun(node) ? 'Suspect' : (receipt ?? lastTurnOf(node))?.outcome,
-    cordonedFor: leftCordonOf(node),
+    cordonedFor: leftCordonsOf(node).join(' and ') || undefined,
   }
 }
 
