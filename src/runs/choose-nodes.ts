@@ -9,7 +9,7 @@ import { failuresOf, withFailures } from '../core/maintain/failures.ts'
 import { withLeftCordons } from '../core/maintain/left-cordon.ts'
 import { plannedNodes, retakenNodes, startedAnew, stuckNodes } from '../core/maintain/next-night.ts'
 import { isSuspectOfRun, nodesByName } from '../core/maintain/node-changes.ts'
-import { hasHadChange } from '../core/maintain/receipts.ts'
+import { hasHadChange, leftUnproven } from '../core/maintain/receipts.ts'
 import { type Failure, isFinished, isSkipped, type RunRecord, unprovenNodes } from '../core/maintain/record.ts'
 import { interruptedTest } from '../core/maintain/resume.ts'
 import { hasOpenFailures, isClosedByRun } from '../core/maintain/unsettled-change.ts'
@@ -108,12 +108,16 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
   const { unneeded = [], unanswered = [] } = (await ask?.(asked)) ?? {}
   const dropped = new Set(unneeded.map(({ node }) => node))
   const chosen = selected.filter((name) => !dropped.has(name))
+  const unproven = leftUnproven(record, nodes).filter((name) => !chosen.includes(name) && !isSkipped(record, name))
   const taken = new Set(plannedNodes(plan).filter((name) => !recent.has(name) && !dropped.has(name)))
   const inheriting = withLeftCordons(record, nodes, taken.difference(new Set(namesOf(unanswered))))
-  store.record = withFailures({ ...inheriting, nodes: chosen }, [
-    ...failuresOf(record).filter(([name]) => chosen.includes(name)),
-    ...unanswered.map(({ node, why }): [string, Failure] => [node, { why, turn: 'None' }]),
-  ])
+  store.record = withFailures(
+    { ...inheriting, nodes: chosen, ...(unproven.length > 0 && { unprovenBefore: unproven }) },
+    [
+      ...failuresOf(record).filter(([name]) => chosen.includes(name)),
+      ...unanswered.map(({ node, why }): [string, Failure] => [node, { why, turn: 'None' }]),
+    ],
+  )
   return {
     plan:
       inheriting !== record || recent.size + dropped.size + unanswered.length > 0 ? await runner.plan(signal) : plan,

@@ -4,6 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import type { NodeAccount, NodeOutcome } from '../../api/node-outcomes.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
+import { lastTurnOf } from './last-turn.ts'
 import { isSuspectOfRun } from './node-changes.ts'
 import { type Receipt, type Standing, standingOf } from './receipts.ts'
 
@@ -39,16 +40,23 @@ function whyLacking(
   }
 }
 
-function standingIn(node: Node, open: NodeAccount | undefined, { change, since, now }: Question): NodeStanding {
+/** A later run may have found a node suspect without giving it a turn. */
+const suspicionOn = (node: Node, { receipt }: Standing): NodeAccount | undefined =>
+  isSuspectOfRun(node) && receipt?.run === lastTurnOf(node)?.run
+    ? { node: node.metadata.name, outcome: 'Suspect' }
+    : undefined
+
+function standingIn(node: Node, ofRun: NodeAccount | undefined, { change, since, now }: Question): NodeStanding {
   const { name, creationTimestamp } = node.metadata
   const standing = standingOf(node, change, since ?? 0, now)
   const { succeededAt, receipt: stored } = standing
   const receipt = stored && omitUndefined<Receipt>({ ...stored, command: undefined })
   const known = { name, succeededAt, receipt }
-  const isWithdrawn = open?.outcome === 'Outdated' || (open?.outcome === 'Suspect' && isSuspectOfRun(node))
+  const suspicion = suspicionOn(node, standing)
+  const isWithdrawn = ofRun?.outcome === 'Outdated' || suspicion !== undefined
   if (standing.hasChange && !isWithdrawn)
     return omitUndefined({ ...known, state: 'Done', outcome: stored?.outcome ?? 'Succeeded', why: stored?.cause })
-  const { outcome, why } = whyLacking(standing, open)
+  const { outcome, why } = whyLacking(standing, ofRun ?? suspicion)
   if (since === undefined || momentOf(creationTimestamp, 0) <= since)
     return omitUndefined({ ...known, state: 'Overdue', outcome, why })
   const causes = [why ?? [], 'the node is younger than --older-than'].flat().join('; ')

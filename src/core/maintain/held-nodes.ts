@@ -1,4 +1,4 @@
-/** Says why a chosen node of `kobe node maintain` does not get its command, where the run's record decides that. */
+/** Derives what the run's record says of a node apart from its own command: that it is set aside, held back, or on trial. */
 
 import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
@@ -36,3 +36,10 @@ export function withEarlierFailure<Stage extends { readonly command: CommandFact
   const leftOut = { reason: NodeReason.NodeUnreachable, message: 'it has failed in the scheduled run, and is down' }
   return { ...stage, command: { ...stage.command, isSetAside: true, ...(!hasReadyCondition(node) && { leftOut }) } }
 }
+
+/** Returns the facts that make the run try a node which it has not chosen. */
+export const inheritedTrial = (
+  { unprovenBefore, provenParts }: RunRecord,
+  name: string,
+): Pick<CommandFacts, 'earlier'> =>
+  unprovenBefore?.includes(name) ? { earlier: provenParts === undefined ? 'Unproven' : 'Proven' } : {}

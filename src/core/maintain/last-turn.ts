@@ -64,10 +64,17 @@ export const lastTurnOf = (node: Node): LastTurn | undefined => parsed(node).tur
 export const lastSuccessOf = (turn: AnyTurn | undefined, now: number): string | undefined =>
   isAhead(turn?.succeededAt, now) ? undefined : turn?.succeededAt
 
+/** A resume may end a turn long after its command, which must not make the node look fresher than it is. */
+function patchedAt({ time, seconds, command }: AnyTurn): string {
+  const commandEnd = momentOf(command?.endedAt, Number.POSITIVE_INFINITY)
+  return commandEnd < momentOf(time, 0) - (seconds + 1) * 1000 ? formatTimestamp(commandEnd) : time
+}
+
 /** Returns the last success once `turn` has followed `before`. A failure erases it only if it is that of the same run. */
-export function successAfter(before: AnyTurn | undefined, { outcome, time, run }: AnyTurn): string | undefined {
+export function successAfter(before: AnyTurn | undefined, turn: AnyTurn): string | undefined {
+  const { outcome, time, run } = turn
   const isSuccess = (word: NodeOutcome): boolean => word === 'Succeeded' || word === 'Assumed'
-  if (isSuccess(outcome)) return time
+  if (isSuccess(outcome)) return patchedAt(turn)
   const isWithdrawn = before?.run === run && isSuccess(before.outcome)
   return isWithdrawn || outcome === 'Suspect' || outcome === 'Outdated'
     ? undefined

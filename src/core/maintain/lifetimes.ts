@@ -15,7 +15,7 @@ const lasting = lastingIn<RunRecord>()
 const LIFETIMES = {
   ...lasting('Part', 'boots', 'acknowledged', 'blocked'),
   ...lasting('Run', 'id', 'startedAt', 'options', 'nodes', 'outdated', 'retaken', 'seen', 'seenAtStart'),
-  ...lasting('Run', 'packedTimeline', 'earlierGaps', 'parts', 'provenParts'),
+  ...lasting('Run', 'packedTimeline', 'earlierGaps', 'parts', 'provenParts', 'unprovenBefore'),
   ...lasting('Schedule', 'selection', 'commands', 'failures', 'failedBefore', 'systems'),
   ...lasting('Schedule', 'cluster', 'operation', 'lastBatch', 'resumes'),
 } satisfies Record<keyof RunRecord, Lifetime>

@@ -11,13 +11,18 @@ import { parseJson } from '../../base/parse-json.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { type AnyTurn, isTurn, lastSuccessOf, lastTurnOf, successAfter } from './last-turn.ts'
 import { isSuspectOfRun, nodesByName } from './node-changes.ts'
-import { changeOf, isFinished, isSameChange, type RunRecord, wayOfRun } from './record.ts'
+import { changeOf, isFinished, isSameChange, type RunRecord, unprovenNodes, wayOfRun } from './record.ts'
 
 /**
  * What became of the node in the last run of one change. `digest` is that of its command, salted with `run`. Only the
  * receipt of a schedule has `command`, because only a schedule goes on after another change has replaced the node's last turn.
  */
-export type Receipt = AnyTurn & { readonly change: string; readonly digest?: string }
+export type Receipt = AnyTurn & {
+  readonly change: string
+  readonly digest?: string
+  /** Set if the run has stopped working before a moved pod had proven the change on this node. */
+  readonly isUnproven?: true
+}
 
 const MAX_RECEIPTS = 20
 
@@ -48,7 +53,7 @@ export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { optio
     change,
     digest: command?.digest ?? options.commandDigest,
     command: options.scheduled ? command : undefined,
-    succeededAt: successAfter(receiptFor(node, change), turn),
+    succeededAt: successAfter(receiptFor(node, change), omitUndefined({ ...turn, command })),
   })
   return withNewest(receiptsOf(node), receipt)
 }
@@ -68,10 +73,37 @@ export function planReceipts(
 ): [Node, Receipt[]][] {
   if (wayOfRun(record.options) !== 'Maintain') return []
   const byName = nodesByName(nodes)
+  const unproven = new Set(carriesProofOver(record) ? unprovenNodes(record).slice(-MAX_UNPROVEN) : [])
   return accounts.flatMap((account): [Node, Receipt[]][] => {
     const node = byName.get(account.node)
-    return node && needsCorrection(record, node, account) ? [[node, corrected(record, node, account, now)]] : []
+    if (node === undefined) return []
+    if (needsCorrection(record, node, account)) return [[node, corrected(record, node, account, now)]]
+    const own = receiptFor(node, changeOf(record.options))
+    const isUnproven = (account.outcome === 'Succeeded' && unproven.has(account.node)) || undefined
+    if (own?.run !== record.id || own.isUnproven === isUnproven) return []
+    return [[node, withNewest(receiptsOf(node), omitUndefined<Receipt>({ ...own, isUnproven }))]]
   })
+}
+
+/** More nodes stay unproven only where no pod can move, and a later run would then have nothing to try them with either. */
+const MAX_UNPROVEN = 5
+
+const carriesProofOver = ({ options }: RunRecord): boolean =>
+  changeOf(options) !== 'manual' && !options.overrides?.allowPendingPods
+
+/**
+ * Returns the nodes that the last run of the change has left unproven. A schedule that finds one node due each night
+ * would otherwise give a bad command to the next node before any pod has run on the last one.
+ */
+export function leftUnproven({ options }: RunRecord, nodes: readonly Node[]): string[] {
+  const receipts = nodes.flatMap((node) => {
+    const receipt = receiptFor(node, changeOf(options))
+    return receipt?.outcome === 'Succeeded' ? { node, ...receipt } : []
+  })
+  const latest = receipts.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1)?.run
+  return receipts.flatMap(({ node, run, isUnproven }) =>
+    isUnproven && run === latest && lastTurnOf(node)?.run === run ? node.metadata.name : [],
+  )
 }
 
 function needsCorrection({ id, options }: RunRecord, node: Node, { outcome }: NodeAccount): boolean {

@@ -195,6 +195,8 @@ export interface RunRecord {
   readonly blocked?: Readonly<Record<string, string>>
   /** The nodes that have failed in the scheduled run which this one has gone ahead of. They count against none of its limits. */
   readonly failedBefore?: readonly string[]
+  /** The nodes that the last run of this change has left unproven. This run tries them before its first command. */
+  readonly unprovenBefore?: readonly string[]
   /** With `--replace`, a digest of the UID of each Node that has existed during the run, in the order of appearance. */
   readonly seen?: readonly number[]
   /** How many entries of `seen` were there when the run began. Later ones are possible replacements. */

@@ -1,6 +1,8 @@
 /** What one night of a schedule leaves for the next. */
+
 import { expect, test } from 'vitest'
 import { PODS } from '../../../src/api/builtin/pod.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { inNights, type Nights } from '../../support/harness/nights-world.ts'
 import { deployment } from '../../support/safeguards/hazard.ts'
 
@@ -65,3 +67,17 @@ test('a job that begins between two nights gets the whole timeout', () =>
     for (let index = 0; index < 3; index++) ran.push((await nights.night(SHORT_NIGHT)).ran)
     expect(ran).toEqual([[], [], ['worker-4']])
   }, WITH_JOB))
+
+test('a new run tries the node that the last one has left unproven, before it gives the command to another', () =>
+  inNights(async ({ cell, night }) => {
+    const annotations = { [NODE_ANNOTATIONS.noImage]: 'true' }
+    async function command(node: string): Promise<number> {
+      cell.patchNode(node, { metadata: { annotations } })
+      return 0
+    }
+    expect((await night({ command, selector: { names: ['worker-1'] } })).last.message).toContain('Not proven')
+    const second = await night()
+    expect([second.ran, second.last.message]).toEqual([[], expect.stringContaining('Suspect: worker-1')])
+    const third = await night()
+    expect([third.ran, third.message]).toEqual([[], expect.stringContaining('has probably broken worker-1')])
+  }))

@@ -13,7 +13,7 @@ import { titled } from '../availability/records/interruptions.ts'
 import { findWorkload } from '../availability/workloads.ts'
 import { hasDisrupted } from '../limits/repair.ts'
 import { activeChecks, isFailing, resultOfCheck } from '../state/checks.ts'
-import { isLeftUnproven, isOfEarlierPart } from '../state/command.ts'
+import { isLeftUnproven, isNotChosen, isOfEarlierPart } from '../state/command.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { blamedNodes } from '../state/suspect.ts'
@@ -23,7 +23,8 @@ export function missingProof(facts: RunFacts, { phase }: Outcome): string | unde
   // Staying nodes have no change of their own, so they need a proof only if pods had to move.
   const hasChanged = lock.changed ?? observed.members.some(isLeftUnproven)
   const needsProof = { Returns: hasChanged, Replaced: hasDisrupted(facts), Removed: lock.evicted }[profile.fate]
-  const isResumed = lock.changed !== undefined && observed.members.some(isOfEarlierPart)
+  const isResumed =
+    lock.changed !== undefined && observed.members.some((one) => isOfEarlierPart(one) && !isNotChosen(one))
   const where = isResumed ? 'node that was changed since the run was resumed' : profile.words.target
   return phase === 'Succeeded' && needsProof && lacksProof(facts)
     ? `Not proven: no pod that Kobe moved has run on a ${where}`

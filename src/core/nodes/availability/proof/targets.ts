@@ -9,6 +9,7 @@ import { MAX_RECORDED } from '../../../../api/v1alpha1/availability-status.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { isRolledBack } from '../../limits/repair.ts'
 import type { ClusterNode } from '../../model.ts'
+import { isLeftUnproven } from '../../state/command.ts'
 import { isInLedger, isLaunchedSince, notInService } from '../../state/ledger.ts'
 import { isInOldPool } from '../../state/make-room.ts'
 import { launchedAtOf } from '../../state/out-of-date.ts'
@@ -43,6 +44,7 @@ export const targetNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
     (one) =>
       (trialSince(facts, one) !== undefined && !isInOldPool(observed, one)) ||
       (profile.recordsRestarts && completedRestart(facts, one)) ||
+      (isLeftUnproven(one) && lock.changed === undefined) ||
       (unproven.has(one.name) && !differs(facts, one)),
   )
   return new Set([...known.map(({ name }) => name), ...(lock.suspicion?.nodes ?? []), ...(lock.changed ?? [])])
