@@ -3,7 +3,6 @@
 import { hash } from 'node:crypto'
 import { NAMESPACES } from '../api/builtin/core.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
-import { canonicalJson } from '../base/canonical-json.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { asTyped } from '../base/shell-quoted.ts'
 import { changeOfRequest } from '../core/maintain/going-ahead.ts'
@@ -15,7 +14,6 @@ import { isKubeError } from '../kube/errors.ts'
 import type { Caller, Ending, RunCluster } from './caller.ts'
 import { updateLease } from './run-lock.ts'
 import { type FailedReceiver, type LastEvent, RunNotifier } from './run-notifier.ts'
-import { readRun } from './run-store.ts'
 import type { Session } from './session.ts'
 
 /** The receivers have to be told of a cluster that does not answer, too. */
@@ -41,19 +39,6 @@ export const clusterNameOf = (
   uid: string,
 ): string => clusterName ?? (context === 'in-cluster' ? uid.slice(0, 8) : context)
 
-/** A resume need not repeat the selectors of its run, and still has to resolve that run's alert. */
-async function selectionOf(
-  request: MaintainRequest,
-  { client }: RunCluster,
-  receivers: readonly unknown[],
-): Promise<string | undefined> {
-  if (request.options.change === undefined || receivers.length === 0) return undefined
-  const stored = request.mode === 'resume' ? await readRun(client, []).catch(ignoreKubeError) : undefined
-  const { selector, groups } = stored?.record?.selection ?? request.selection
-  const isWhole = selector === undefined && groups?.join() === 'workers'
-  return isWhole ? undefined : hash('sha256', canonicalJson({ selector, groups })).slice(0, 8)
-}
-
 export async function createNotifier(
   request: MaintainRequest,
   cluster: RunCluster,
@@ -66,7 +51,6 @@ export async function createNotifier(
     cluster: { namespace: RUN_OBJECT.namespace, name: clusterNameOf(request, cluster, uid), uid },
     reason: request.options.reason,
     change: request.options.change,
-    selection: await selectionOf(request, cluster, receivers),
     type: request.verb === 'retire' ? 'Retirement' : 'Maintenance',
     unfreeze: `kobe node unfreeze --context ${request.clusterOptions.includes('--context') ? asTyped(cluster.context) : 'CONTEXT'}`,
     clock: cluster.clock,
@@ -110,7 +94,14 @@ export async function notifyOfEnd(
   const { gaps } = reportOf('', cluster.clock.now(), operation?.status)
   const last: LastEvent[] = [omitUndefined({ ...verdict, gaps, remedy: error?.advice.fix })]
   if (notifier.hasReceivers && (await endsBlock(session, end)))
-    last.unshift({ event: 'Unblocked', reason: NodeReason.Healthy, message: 'its work goes on' })
+    last.unshift(
+      omitUndefined<LastEvent>({
+        event: 'Unblocked',
+        reason: NodeReason.Healthy,
+        message: 'its work goes on',
+        keepsAlert: verdict.keepsAlert,
+      }),
+    )
   const isIdle = operation === undefined && verdict.event === 'Succeeded'
   const undelivered = await notifier.finish(last, { run: record?.id ?? request.verb, isIdle, signal: caller.kill })
   for (const { receiver, why } of undelivered)

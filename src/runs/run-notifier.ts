@@ -33,7 +33,6 @@ interface NotifierOptions extends Pick<SendDeps, 'clock' | 'request'> {
   /** Why the user has started the run. */
   readonly reason: string | undefined
   readonly change: string | undefined
-  readonly selection: string | undefined
   /** The command line that lifts a freeze of the run. */
   readonly unfreeze: string
 }
@@ -134,8 +133,8 @@ export class RunNotifier {
   }
 
   #withPurpose({ name, uid }: Pick<OperationRef, 'name' | 'uid'>): OperationRef {
-    const { type, reason, change, selection } = this.#options
-    return omitUndefined({ name, uid, type, reason, change, selection })
+    const { type, reason, change } = this.#options
+    return omitUndefined({ name, uid, type, reason, change })
   }
 
   /** The operator's remedies name commands that need a Kobe server, and the operation's end is not the run's. */

@@ -22,10 +22,16 @@ import { nodeSaysDoNotDisrupt } from '../drain/do-not-disrupt.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
 import { describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
 import { failedTurns } from './failures.ts'
-import { leftCordonsOf } from './left-cordon.ts'
-import { isSuspectOfRun, nodeChanges, nodesByName, nodesDownAgain, suspectsOfRun } from './node-changes.ts'
+import {
+  isSuspectOfRun,
+  leftCordonsOf,
+  nodeChanges,
+  nodesByName,
+  nodesDownAgain,
+  suspectsOfRun,
+} from './node-changes.ts'
 import { staysCordoned } from './plan-run-end.ts'
-import { hasHadChange } from './receipts.ts'
+import { hasHadChange, receiptFor } from './receipts.ts'
 import { type CommandRecord, failureOf, isFinished, isSkipped, type RunRecord } from './record.ts'
 import { isInSelection } from './retired-nodes.ts'
 import { retirementResult } from './retirement-checks.ts'
@@ -40,6 +46,8 @@ export interface Account {
   readonly unneeded: readonly string[]
   /** The nodes that lack the change by now, and that this run is not going to take. */
   readonly dueNext: readonly string[]
+  /** The nodes that the run's selectors do not match, and on which the last run of its named change has gone wrong. */
+  readonly failedElsewhere: readonly string[]
   readonly isRetirement: boolean
 }
 
@@ -155,9 +163,20 @@ function dueNow(record: RunRecord, { nodes, now, unneeded }: Observed): string[]
   if (!isByReceipts || unneeded === undefined) return []
   const asOfNow = { ...record, startedAt: formatTimestamp(now) }
   const isExcluded = ({ metadata: { name, annotations } }: Node): boolean =>
-    isSkipped(record, name) || (options.scheduled === true && nodeSaysDoNotDisrupt(annotations))
+    isSkipped(record, name) ||
+    (options.scheduled ? nodeSaysDoNotDisrupt(annotations) : isFinished(record.commands.get(name)))
   return nodes
     .filter((node) => isInSelection(selection, node) && !isExcluded(node) && !hasHadChange(asOfNow, node, now))
+    .map(({ metadata }) => metadata.name)
+}
+
+const NEEDS_A_PERSON: readonly NodeAccount['outcome'][] = ['Failed', 'Suspect', 'Unknown', 'Blocked']
+
+function failedElsewhere({ options: { change }, selection }: RunRecord, nodes: readonly Node[]): string[] {
+  if (change === undefined) return []
+  return nodes
+    .filter((node) => !isInSelection(selection, node))
+    .filter((node) => NEEDS_A_PERSON.includes(receiptFor(node, change)?.outcome ?? 'Pending'))
     .map(({ metadata }) => metadata.name)
 }
 
@@ -198,6 +217,7 @@ export function accountOf(record: RunRecord, observed: Observed): Account {
     joined,
     unneeded,
     dueNext: dueNow(record, observed).filter((name) => !named.has(name)),
+    failedElsewhere: failedElsewhere(record, nodes),
     isRetirement,
   }
 }
@@ -219,6 +239,7 @@ export function describeAccount(account: Account, { namesCordons = true } = {}):
     ...listed(`Joined during the run, and not ${isRetirement ? 'retired' : 'maintained'}`, joined),
     ...listed('Not needed, as --only-if says', unneeded),
     ...listed('Due in the next run', dueNext),
+    ...listed('Failed in an earlier run, and not selected', account.failedElsewhere),
     ...listed('Still cordoned', namesCordons ? cordoned : []),
   ].join('. ')
 }

@@ -7,15 +7,9 @@ import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { Annotation, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
-import { currentBootId, isSuspectOfRun } from './node-changes.ts'
+import { currentBootId, isSuspectOfRun, leftCordonsOf } from './node-changes.ts'
 import { type Receipt, receiptFor } from './receipts.ts'
 import { type CommandRecord, changeOf, isFinished, isSameChange, type RunRecord, wayOfRun } from './record.ts'
-
-/** Returns the changes for which Kobe has left the node cordoned. An operator that has cordoned the node since owns that cordon. */
-export function leftCordonsOf({ metadata: { annotations = {} }, spec }: Node): string[] {
-  const isLeft = spec?.unschedulable && annotations[Annotation.cordonedBy] === undefined
-  return (isLeft && annotations[Annotation.cordonedFor]?.split(',')) || []
-}
 
 /** Whether the cordon waits for this change alone. A suspect node has rules of its own, which also lift its cordon. */
 function isLeftFor({ options }: RunRecord, node: Node): boolean {

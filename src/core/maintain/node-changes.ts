@@ -7,6 +7,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { fnv1a32 } from '../../base/fnv.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -231,3 +232,9 @@ export const nodesDownAgain = (record: RunRecord, nodes: readonly Node[]): strin
 
 export const describeDownAgain = (names: readonly string[]): string =>
   `${names.join(', ')} went down after the command of this run, so that command may take other nodes down too`
+
+/** Returns the changes for which Kobe has left the node cordoned. An operator that has cordoned the node since owns that cordon. */
+export function leftCordonsOf({ metadata: { annotations = {} }, spec }: Node): string[] {
+  const isLeft = spec?.unschedulable && annotations[Annotation.cordonedBy] === undefined
+  return (isLeft && annotations[Annotation.cordonedFor]?.split(',')) || []
+}

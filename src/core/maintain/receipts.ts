@@ -10,7 +10,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { parseJson } from '../../base/parse-json.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { type AnyTurn, isTurn, lastSuccessOf, lastTurnOf, successAfter } from './last-turn.ts'
-import { isSuspectOfRun, nodesByName } from './node-changes.ts'
+import { isSuspectOfRun, leftCordonsOf, nodesByName } from './node-changes.ts'
 import { changeOf, isFinished, isSameChange, type RunRecord, unprovenNodes, wayOfRun } from './record.ts'
 
 /**
@@ -127,7 +127,7 @@ export interface Standing {
   /** The node's last turn for the change. */
   readonly receipt: Receipt | undefined
   readonly succeededAt: string | undefined
-  /** Whether it has succeeded after `since`. */
+  /** Whether it has succeeded after `since`, and a later failure has not left the node cordoned. */
   readonly hasChange: boolean
 }
 
@@ -139,7 +139,9 @@ export function standingOf(node: Node, change: string, since: number, now: numbe
     .flatMap((one) => lastSuccessOf(one, now) ?? [])
     .sort()
     .at(-1)
-  return { receipt: receipts.at(-1), succeededAt, hasChange: momentOf(succeededAt, Number.NEGATIVE_INFINITY) > since }
+  const isCordoned = leftCordonsOf(node).some((one) => isSameChange(one, change))
+  const hasChange = !isCordoned && momentOf(succeededAt, Number.NEGATIVE_INFINITY) > since
+  return { receipt: receipts.at(-1), succeededAt, hasChange }
 }
 
 /** Returns true if the node needs no turn, because it has had the change within `--older-than`, or at all if that is applied once. */

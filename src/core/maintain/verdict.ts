@@ -31,6 +31,8 @@ export interface Verdict {
   readonly message: string
   /** Set if somebody has to be paged, although the event does not say so by itself. */
   readonly urgent?: true
+  /** Set if the change has failed on nodes that the run does not cover, so that its success must not resolve the alert. */
+  readonly keepsAlert?: true
 }
 
 /** A verdict whose message has only what comes before the account, and what comes after it. */
@@ -99,8 +101,10 @@ function judgeProgress(end: EndOfRun): Judgement {
 
 export function verdictOf(end: EndOfRun): Verdict {
   const { cause, details = [], ...verdict } = judgeStop(end) ?? judgeProgress(end)
+  const keepsAlert = ['Succeeded', 'Unfinished'].includes(verdict.event) && !!end.account?.failedElsewhere.length
   return {
     ...verdict,
+    ...(keepsAlert && { keepsAlert }),
     message: [cause, end.account && describeAccount(end.account), ...details].filter(Boolean).join('. '),
   }
 }

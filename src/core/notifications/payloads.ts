@@ -64,10 +64,11 @@ export function subscribes({ type, events = [...DEFAULT_EVENTS[type]] }: Receive
  */
 export function resolvesTooEarly(
   { type }: Receiver,
-  { event, reason }: Notification,
+  { event, reason, keepsAlert }: Notification,
   hasFailedNodes: boolean,
 ): boolean {
   if (type !== 'pagerDuty') return false
+  if (keepsAlert) return true
   return event === 'Resumed' ? hasFailedNodes : reason === NodeReason.EarlierFailureRemains
 }
 
@@ -112,9 +113,8 @@ const escapeSlack = (text: string): string =>
 const isInformational = (event: NotificationEvent): boolean =>
   ![...NEEDS_A_PERSON, ...RESOLVES, ...ABOUT_THE_CLUSTER, ...ABOUT_DUE_WORK].includes(event)
 
-/** A named change has an alert of its own for each choice of nodes, so that a quick fix or a narrow run does not resolve a failed update. */
-const ofChange = ({ change, selection }: OperationRef): string =>
-  change === undefined ? '' : ['', 'change', change.toLowerCase(), selection ?? []].flat().join('/')
+/** A named change has an alert of its own, so that a quick fix does not resolve a failed update. */
+const ofChange = ({ change }: OperationRef): string => (change === undefined ? '' : `/change/${change.toLowerCase()}`)
 
 /**
  * Returns the PagerDuty events for a notification. Each cluster has up to four alerts. All its operations share one, so

@@ -22,8 +22,6 @@ export interface OperationRef {
   readonly reason?: string
   /** The change of a run, if the user has named it. */
   readonly change?: string
-  /** A digest of the selectors of a named change, if it has any. */
-  readonly selection?: string
 }
 
 export interface Notification {
@@ -33,6 +31,8 @@ export interface Notification {
   readonly event: NotificationEvent | 'Unfinished'
   /** Set if a run needs a person as it does after `Failed`, although its event is another. */
   readonly urgent?: true
+  /** Set if a run has gone well, but its change has failed earlier on nodes that it does not cover. */
+  readonly keepsAlert?: true
   readonly time: string
   /** The operation that the event is about. It is absent for events about the cluster itself. */
   readonly operation?: OperationRef

@@ -103,7 +103,7 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
       scheduled: true,
       soak: '5s',
       nodeTimeout: '3m',
-      jobTimeout: '10m',
+      jobTimeout: month.jobTimeout ?? '10m',
       olderThan: `${OLDER_THAN_DAYS}d`,
       maxFailed: month.maxFailed,
     },

@@ -25,6 +25,8 @@ export interface Month {
   readonly seed: number
   readonly workers: number
   readonly maxFailed: number
+  /** With the default, a long job is evicted in the second night that waits for it. */
+  readonly jobTimeout?: string
   readonly faults: readonly Fault[]
   /** The day from which a person applies an urgent change, each noon until that succeeds. It is no fault. */
   readonly urgentFrom?: number | undefined

@@ -222,13 +222,29 @@ test('a schedule does not overlap the command of an aborted run', () =>
     expect((await night()).ran).toHaveLength(4)
   }))
 
-test('a run on some nodes has another alert than one on all', () =>
-  inNights(async ({ run }) => {
+test('the alert of a change ends once no node is left on which it has failed', () =>
+  inNights(async ({ world, run, failing }) => {
     const receivers = [{ name: 'pager', type: 'pagerDuty' }] as const
-    const narrow = await run({ ...FIX, receivers, selector: { names: ['worker-1'] } })
-    const whole = await run({ ...FIX, receivers })
-    expect([narrow.last.dedup_key, whole.last.dedup_key]).toEqual([
-      expect.stringMatching(/cve-1\/\w{8}$/),
-      expect.stringMatching(/cve-1$/),
+    const actionsOn = async (...names: string[]) =>
+      (await run({ ...FIX, receivers, selector: { names } })).sent.map((one) => [one.event_action, one.dedup_key])
+    failing.add('worker-2')
+    const [[action, key]] = (await actionsOn('worker-1', 'worker-2')) as [string[]]
+    await abortVirtually(world, 'maintain')
+    failing.clear()
+    expect([action, await actionsOn('worker-3'), await actionsOn('worker-2')]).toEqual([
+      'trigger',
+      [],
+      [['resolve', key]],
     ])
+  }))
+
+test('a node that stays cordoned for a change is due, although it has had a recent success', () =>
+  inNights(async (nights) => {
+    const { world, night, run, failing } = nights
+    await night()
+    failing.add('worker-2')
+    await run({ selector: { names: ['worker-2'] }, options: { change: 'os-updates', olderThan: '1s' } })
+    await abortVirtually(world, 'maintain')
+    failing.clear()
+    expect([(await night()).ran, outOfService(nights)]).toEqual([['worker-2'], []])
   }))

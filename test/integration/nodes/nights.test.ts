@@ -18,7 +18,11 @@ test.each([
   ['blocked', 'do-not-disrupt'],
 ] as const)('a night that only waits for a %s pod names the node and the cause, and pages', async (kind, cause) => {
   const faults = [{ kind, node: 'worker-4', from: 0, to: 3, seconds: 0 }]
-  const [, , { messages }] = (await liveMonth({ seed: 0, workers: 4, maxFailed: 0, faults })) as [Night, Night, Night]
+  const [, , { messages }] = (await liveMonth({ seed: 0, workers: 4, maxFailed: 0, jobTimeout: '72h', faults })) as [
+    Night,
+    Night,
+    Night,
+  ]
   const last = (channel: string) => messages.findLast((one) => one.channel === channel)?.body
   expect(last('webhook').message).toMatch(new RegExp(`worker-4.*${cause}`))
   expect([last('pagerduty').event_action, last('heartbeat')]).toEqual(['trigger', undefined])
