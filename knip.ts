@@ -29,7 +29,7 @@ export default {
     'scripts/{cluster/balancer,image/fetch-helm}.ts',
     'test/smoke/*.fixture.mjs',
     'test/**/fake-kobe/{host,operator}.ts',
-    'test/explore/nights/with-defect.ts',
+    'test/explore/mutants/with-defect.ts',
   ],
   project: ['{src,scripts}/**/*.{ts,tsx}!', 'action/*.ts!', '{bench,test}/**/*.ts'],
   // The check of layers runs dependency-cruiser.

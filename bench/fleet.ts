@@ -1,12 +1,14 @@
 /**
  * Patches and rotates three generated clusters of 60 workers on a virtual clock, beside two loops around `kubectl drain`.
- * `--seed N` chooses the clusters, and `--part` runs only `pace`, `full` or `bad-changes`.
+ * `--seed N` chooses the clusters, and `--part` runs only `pace`, `full`, `bad-changes` or `waves`, which has nine clusters.
  */
+
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { inParallel, workerAnswer } from '../test/explore/run-worlds.ts'
 import { appsOfFleet } from './support/fleet/fleet.ts'
 import type { Job, Measured } from './support/fleet/measure.ts'
+import type { MeasuredRound } from './support/fleet/measure-round.ts'
 import { summarize } from './support/statistics.ts'
 
 const TEN_PERCENT = 6
@@ -134,7 +136,48 @@ async function badChanges() {
   }
 }
 
-const PARTS = { pace, full, 'bad-changes': badChanges }
+const MAX_ROUND_RATIO = 1.05
+const MAX_MEMORY_RATIO = 2.5
+
+/** Returns the time of a wave whose clusters take these times, if each begins as soon as it has a place. */
+function minutesOfWave(minutes: readonly number[], maxClusters: number): number {
+  const lanes = Array.from({ length: maxClusters }, () => 0)
+  for (const own of minutes) lanes.push(own + (lanes.sort((a, b) => a - b).shift() ?? 0))
+  return Math.max(...lanes)
+}
+
+/** The reference is each cluster's run without a round, so that what the round costs inside a run counts against it too. */
+async function waves() {
+  const wave = (from: number, size: number, bakeMinutes: number) => ({
+    contexts: Array.from({ length: size }, (_, at) => String(seed + from + at)),
+    ...{ bakeMs: bakeMinutes * 60_000, maxClusters: 3, requireProof: true },
+  })
+  const job = { waves: [wave(0, 1, 10), wave(1, 2, 10), wave(3, 6, 0)], places: A_QUARTER, fill: FILL }
+  const contexts = job.waves.flatMap((one) => one.contexts)
+  const [round, alone] = await Promise.all([
+    workerAnswer<MeasuredRound>(new URL('./support/fleet/measure-round.ts', import.meta.url), job),
+    measure(contexts.map((context) => ({ way: 'maintain', places: A_QUARTER, fill: FILL, seed: Number(context) }))),
+  ])
+  const longestPath = job.waves.reduce((sum, { contexts: own, maxClusters, bakeMs }) => {
+    const minutes = alone.flatMap((run) => (own.includes(String(run.seed)) ? run.minutes : []))
+    return sum + minutesOfWave(minutes, maxClusters) + bakeMs / 60_000
+  }, 0)
+  const ratio = Number((round.minutes / longestPath).toFixed(3))
+  const memory = await (await import('./support/fleet/round-memory.ts')).measureMemory(A_QUARTER)
+  const memoryRatio = Number((memory.threeMiB / memory.oneMiB).toFixed(2))
+  expect(round.verdict === 'Succeeded', `the round succeeds, but it ends as ${round.verdict}`)
+  expect(
+    ratio <= MAX_ROUND_RATIO,
+    `the round takes at most ${MAX_ROUND_RATIO} of its longest path, but it takes ${ratio}`,
+  )
+  expect(
+    memoryRatio <= MAX_MEMORY_RATIO,
+    `three clusters need at most ${MAX_MEMORY_RATIO} times the memory, but they need ${memoryRatio} times`,
+  )
+  return { minutes: Math.round(round.minutes), longestPath: Math.round(longestPath), ratio, ...memory, memoryRatio }
+}
+
+const PARTS = { pace, full, 'bad-changes': badChanges, waves }
 const parts = Object.entries(PARTS).filter(([name]) => name === (values.part ?? name))
 if (parts.length === 0 || !Number.isInteger(seed))
   throw new Error(`usage: npm run bench -- fleet [--seed NUMBER] [--part ${Object.keys(PARTS).join('|')}]`)

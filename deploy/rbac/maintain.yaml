@@ -36,14 +36,14 @@ metadata: {name: kobe-maintain}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kobe-maintain}
 subjects: [{kind: ServiceAccount, name: kobe-maintain, namespace: kobe-maintain}]
 ---
-# The record and the lock of a run, and the history of all runs.
+# The record and the lock of a run, the history of all runs, and what the cluster knows of the rounds of a file with waves.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: kobe-maintain, namespace: kube-system}
 rules:
   - {apiGroups: ["", coordination.k8s.io], resources: [configmaps, leases], verbs: [create]}
   - {apiGroups: ["", coordination.k8s.io], resources: [configmaps, leases], resourceNames: [kobe-maintain], verbs: [get, update, delete]}
-  - {apiGroups: [""], resources: [configmaps], resourceNames: [kobe-maintain-history], verbs: [get, update]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [kobe-maintain-history, kobe-maintain-rounds], verbs: [get, update]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

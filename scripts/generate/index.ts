@@ -11,6 +11,7 @@ import { apiReference } from './api-reference.ts'
 import { argoCdHealth } from './argo-cd-health.ts'
 import { builtinTypes } from './builtin-types.ts'
 import { catalogFiles } from './catalog-files.ts'
+import { changeFile } from './change-file-schema.ts'
 import { chartTemplates } from './chart-templates.ts'
 import { chartValuesSchema } from './chart-values-schema.ts'
 import { cliOptionTypes } from './cli-option-types.ts'
@@ -45,6 +46,7 @@ const GENERATORS: readonly Generator[] = [
   catalogFiles,
   cliOptionTypes,
   cliReference,
+  changeFile,
   metricsReference,
   reasonsReference,
   timersReference,

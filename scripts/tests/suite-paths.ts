@@ -58,10 +58,11 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
 
   'e2e/cli/{maintain,retire}': [RUNS],
   'proofs/explore/{set-aside,safeguards-set-aside}': [RUNS, 'src/core/nodes/*/{max-failed,set-aside}.ts'],
-  'e2e/{cli/{maintain*,retire,screens},docs/runbook,nodes/{bad-patch,changes,team,unsteady}}': [
+  'e2e/{cli/{maintain*,retire,screens},docs/runbook,nodes/{bad-patch,changes,team,unsteady,waves}}': [
     RUNS,
     'src/{providers/command,cli/commands/node/retire,wording}/**',
   ],
+  'proofs/explore/waves': [RUNS, 'test/explore/waves/**'],
   'integration/nodes/safeguards-wide': ['src/core/nodes/*/{window,slide-window,together}.ts'],
   'integration/nodes/{kept-scenarios,safeguards}': [
     NODE_DECISIONS,

@@ -61,7 +61,7 @@ function describeAnswer({ values, outcome, lastLine }: Answer): string {
   return `${values.node}: ${what}${lastLine && ` (${lastLine})`}`
 }
 
-export function warnOfShellSyntax(caller: Caller, option: string, command: readonly string[]): void {
+export function warnOfShellSyntax(caller: Pick<Caller, 'say'>, option: string, command: readonly string[]): void {
   // The search stops at `ssh`, because a shell operator after it is interpreted by the node's shell and needs no warning.
   const operator = command.find((word) => /^(\|\|?|&&|;|>|<)$|(^|\/)ssh$/.test(word))
   if (operator?.endsWith('ssh') === false)

@@ -105,6 +105,8 @@ export interface Caller {
   /** Ends the user's commands that are in progress. */
   readonly kill: AbortSignal
   readonly receivers: readonly RunReceiver[]
+  /** Returns why no further node may begin now, for a reason outside of the cluster. It acts as a freeze does. */
+  readonly hold?: () => string | undefined
   /** Returns the time of `--until` by the cluster's clock, which is known only after the first response. */
   until(): number | undefined
   surroundings(): Promise<Surroundings>

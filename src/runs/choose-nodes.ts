@@ -32,6 +32,8 @@ interface Choosing {
   readonly ask: ((nodes: readonly Node[]) => Promise<Answers>) | undefined
   /** Set if a schedule continues the run. It returns the identity that the run gets if it starts anew. */
   readonly renew: (() => Pick<RunRecord, 'id' | 'startedAt' | 'options'>) | undefined
+  /** Set if the run chooses its nodes again whatever it has left, as at the start of a round. */
+  readonly mustRenew: boolean
   readonly signal: AbortSignal
 }
 
@@ -53,7 +55,7 @@ export async function chooseNodes(choosing: Choosing): Promise<Choice> {
   if (before.nodes === undefined) return await narrow(choosing, plan)
   const stuck = stuckNodes(before, plan)
   const isStuck = stuck.size > 0 && plannedNodes(plan).every((name) => stuck.has(name))
-  if (renew === undefined || (ask === undefined && !isStuck) || interruptedTest(before, nodes))
+  if (renew === undefined || (ask === undefined && !isStuck && !choosing.mustRenew) || interruptedTest(before, nodes))
     return { plan, skipped: [] }
   return await chooseAgain(choosing, startedAnew(before, renew()), stuck)
 }
@@ -90,6 +92,14 @@ async function chooseAgain(choosing: Choosing, anew: RunRecord, stuck: ReadonlyS
   }
 }
 
+/** Returns the node that gets the command again, if a later wave waits for a proof and no due node can bring one. */
+function nodeToRepeat(record: RunRecord, plan: RolloutPlan, due: readonly string[]): string[] {
+  const stuck = stuckNodes(record, plan)
+  const workers = plannedNodes({ ...plan, batches: plan.batches.filter(({ group }) => group !== 'control') })
+  const free = workers.filter((name) => !stuck.has(name))
+  return record.options.needsProof && !free.some((name) => due.includes(name)) ? free.slice(0, 1) : []
+}
+
 /** Chooses those nodes of the plan that need work. A suspect node, or one with an unfinished command, stays chosen and is not asked. */
 async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: RolloutPlan): Promise<Choice> {
   const { record } = store
@@ -107,7 +117,8 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
     .filter((node) => !isExcluded(node) && !isSuspectOfRun(node))
   const { unneeded = [], unanswered = [] } = (await ask?.(asked)) ?? {}
   const dropped = new Set(unneeded.map(({ node }) => node))
-  const chosen = selected.filter((name) => !dropped.has(name))
+  const due = selected.filter((name) => !dropped.has(name))
+  const chosen = [...new Set([...due, ...nodeToRepeat(record, plan, due)])]
   const unproven = leftUnproven(record, nodes).filter((name) => !chosen.includes(name) && !isSkipped(record, name))
   const taken = new Set(plannedNodes(plan).filter((name) => !recent.has(name) && !dropped.has(name)))
   const inheriting = withLeftCordons(record, nodes, taken.difference(new Set(namesOf(unanswered))))
@@ -121,6 +132,6 @@ async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: Rol
   return {
     plan:
       inheriting !== record || recent.size + dropped.size + unanswered.length > 0 ? await runner.plan(signal) : plan,
-    skipped: unneeded,
+    skipped: unneeded.filter(({ node }) => !chosen.includes(node)),
   }
 }

@@ -13,6 +13,7 @@ import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Run } from './follow-run.ts'
 import { keepHistory } from './history-store.ts'
 import { hasTraces, listNodes, releaseNodes, reopenNodes, takeOverCordons } from './node-marks.ts'
+import { markBegun } from './rounds/mark-store.ts'
 import { type Found, readRun } from './run-store.ts'
 import { refuseFrozen, type Session, takeLock, unreleasedError, withRetries } from './session.ts'
 
@@ -61,6 +62,7 @@ export async function claim(session: Claiming, plan: RolloutPlan, nodes: readonl
   requireAccepted(completePlan({ plan, request, record: store.record, overtaken, ...observed }))
   caller.cancel.throwIfAborted()
   refuseFrozen(session.lock.requests)
+  await markBegun(session)
   await settleFormerRun(session, fresh)
   await store.save()
   // The run that has yielded may have added its change to a cordon.

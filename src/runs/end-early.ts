@@ -18,6 +18,7 @@ import { keepVerdict } from './history-store.ts'
 import { leftOutError } from './left-out.ts'
 import { leaveReceipts, listNodes } from './node-marks.ts'
 import { notifyOfEnd } from './notify.ts'
+import { markBegun, markRun } from './rounds/mark-store.ts'
 import { readRun } from './run-store.ts'
 import type { Session } from './session.ts'
 
@@ -70,6 +71,8 @@ export async function endWithoutOperation(
     if (!isKubeError(cause)) throw cause
     caller.say('Warning', `warning: a node may not say why it lacks the change: ${cause.message}`)
   })
+  await markBegun(session)
+  await markRun(session, record, account)
   const told = leftNodes(account).length > 0 ? await keepVerdict(session, record, account, verdict) : verdict
   return await notifyOfEnd(session, { verdict: told, error, record, finished: 0 })
 }

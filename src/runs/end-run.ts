@@ -23,6 +23,7 @@ import { type CleanedUp, cleanUp, isPostponed } from './clean-up.ts'
 import type { Ended, Run } from './follow-run.ts'
 import { keepVerdict } from './history-store.ts'
 import { leftOutError, nodesInTheWay } from './left-out.ts'
+import { markRun } from './rounds/mark-store.ts'
 import { unreleasedError, withRetries } from './session.ts'
 
 function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, notBack }: CleanedUp): string {
@@ -85,7 +86,7 @@ function judge(
   return { account, result, remedy, error, verdict, finished }
 }
 
-/** Cleans up. The history is written before the record is removed, so that a kill between the two loses no run. */
+/** Cleans up. The history and the mark of a round are written before the record is removed, so that a kill between the two loses no run. */
 async function conclude(run: Run, ended: Ended | undefined): Promise<Conclusion> {
   const { store } = run
   if (!run.lock.isHeld) return judge(run, ended, undefined, lostError(run))
@@ -94,6 +95,7 @@ async function conclude(run: Run, ended: Ended | undefined): Promise<Conclusion>
     const cleaned = await withRetries(run, () => cleanUp(run, ended))
     const conclusion = judge(run, ended, cleaned, errorOf(run, cleaned, ended))
     const verdict = await keepVerdict(run, store.record, cleaned.account, conclusion.verdict)
+    await withRetries(run, () => markRun(run, store.record, cleaned.account))
     if (!cleaned.result.resumable) await withRetries(run, () => store.remove())
     return { ...conclusion, verdict }
   } catch (error) {
@@ -189,6 +191,12 @@ function interruption(run: Run, cleaned: CleanedUp, ended: Ended | undefined, wh
   // The operation's own message only counts the steps of the nodes in progress.
   const last = someOf(nodes.flatMap((node) => (node.message ? `${node.name}: ${node.message}` : []))) || message
   const nextNight = run.request.isScheduled ? '; the next night goes on, unless `kobe node freeze` holds it' : ''
+  const { reason } = run.caller.cancel
+  if (reason instanceof RunError)
+    return new RunError('Interrupted', `the run was stopped with its round: ${reason.message}`, {
+      fix: reason.advice.fix,
+      isUnfinished: resumable,
+    })
   return new RunError(
     'Interrupted',
     cancel ? `the run was cancelled ${describeRequest(cancel)}` : 'the run was interrupted',

@@ -25,7 +25,8 @@ async function requireFreeCluster(session: Session, changesRun: boolean): Promis
   const { clock } = cluster
   const presence = changesRun ? undefined : await observePresence(cluster.client, { clock, signal: caller.cancel })
   refuseLiveRun(presence?.live)
-  if (request.mode !== 'abort') refuseFrozen((presence ?? lock).requests)
+  // The plan of a round shows a frozen cluster too, because such a freeze may only be waiting for an approval.
+  if (request.mode !== 'abort' && !(request.isDryRun && request.inRound)) refuseFrozen((presence ?? lock).requests)
 }
 
 /** Returns the run that the request means. While a schedule waits for another change, the request has to name one of them. */
@@ -56,11 +57,12 @@ export async function findRun(session: Session): Promise<Found & { readonly requ
   const { request, cluster, caller } = session
   const mayResume =
     request.mode === 'start' && isRepeatable(request) && (await readRun(cluster.client, [])) !== undefined
-  await requireFreeCluster(session, (request.mode !== 'start' || mayResume) && !request.isDryRun)
+  // A round takes the lock before it chooses nodes, because another process of the same round may just be finishing them.
+  await requireFreeCluster(session, (request.mode !== 'start' || mayResume || !!request.inRound) && !request.isDryRun)
   const present = await readRun(cluster.client)
   refuseOtherCommand(request, present)
   const stored = runMeant(request, present)
-  if (!mayResume || stored === undefined) return { request, stored }
+  if (request.mode !== 'start' || !(mayResume || request.inRound) || stored === undefined) return { request, stored }
   if (stored.record && stored.waiting === undefined && goesAhead(request, stored.record))
     return { request, overtaken: await goAhead(session, stored, stored.record) }
   const [resumed, continued] = asScheduledResume(request, stored)

@@ -8,6 +8,7 @@ import { asTyped } from '../base/shell-quoted.ts'
 import { changeOfRequest } from '../core/maintain/going-ahead.ts'
 import type { MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { RUN_OBJECT } from '../core/maintain/record.ts'
+import { fixInRound } from '../core/maintain/requests.ts'
 import type { Verdict } from '../core/maintain/verdict.ts'
 import { reportOf } from '../core/notifications/transitions.ts'
 import { isKubeError } from '../kube/errors.ts'
@@ -92,7 +93,8 @@ export async function notifyOfEnd(
   const { operation, verdict, error, record } = end
   if (operation) notifier.observe(operation)
   const { gaps } = reportOf('', cluster.clock.now(), operation?.status)
-  const last: LastEvent[] = [omitUndefined({ ...verdict, gaps, remedy: error?.advice.fix })]
+  const remedy = request.inRound ? fixInRound(error?.advice.fix, cluster.context) : error?.advice.fix
+  const last: LastEvent[] = [omitUndefined({ ...verdict, gaps, remedy })]
   if (notifier.hasReceivers && (await endsBlock(session, end)))
     last.unshift(
       omitUndefined<LastEvent>({

@@ -38,6 +38,7 @@ import {
   createCommandProvider,
 } from '../providers/command/command-provider.ts'
 import type { ClientAt } from '../providers/provider.ts'
+import type { Caller } from './caller.ts'
 import { keepOwnerMark } from './node-marks.ts'
 import { mirrorFreezes, startPrivateHost } from './private-host.ts'
 import type { RunChecks } from './run-checks.ts'
@@ -52,6 +53,7 @@ interface OperationRunnerOptions extends CommandProviderOptions {
   readonly checks: RunChecks
   /** The run's lock, which has the freezes and the cancellation that people have requested. */
   readonly lock: { readonly requests: RunRequests }
+  readonly hold: Caller['hold'] | undefined
   /** Starts the API server that stores the run's ManagedCluster and NodeOperation. Default: an in-memory server in this process. */
   readonly startHost?: typeof startPrivateHost | undefined
   readonly clock: Clock
@@ -288,7 +290,7 @@ export class OperationRunner {
     const { store, lock } = this.#options
     const { requests } = lock
     if (requests.cancel && !this.operation?.spec.cancel) await this.cancel()
-    await mirrorFreezes(this.#deps, this.cluster, requests.freezes)
+    await mirrorFreezes(this.#deps, this.cluster, requests.freezes, this.#options.hold?.())
     store.record = withAcknowledged(store.record, requests)
   }
 

@@ -8,7 +8,7 @@ import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { fnv1a64 } from '../base/fnv.ts'
 import type { ControllerDeps } from '../controllers/deps.ts'
-import { describeRequest, type RunRequest } from '../core/maintain/requests.ts'
+import { describeRequest, HELD_BY_ROUND, type RunRequest } from '../core/maintain/requests.ts'
 import { renderFreeze } from '../core/nodes/state/freeze.ts'
 import { createPki, renderKubeconfig, startControlPlane } from '../embedded-kubernetes/control-plane/index.ts'
 import type { KubeClient } from '../kube/client/client.ts'
@@ -61,14 +61,14 @@ export async function mirrorFreezes(
   { client, caches }: Pick<ControllerDeps, 'client' | 'caches'>,
   cluster: ManagedCluster,
   freezes: readonly RunRequest[],
+  hold: string | undefined,
 ): Promise<void> {
-  const wanted = new Map(freezes.map((freeze) => [`freeze-${fnv1a64(freeze.id)}`, freeze]))
+  const wanted = new Map(freezes.map((freeze) => [`freeze-${fnv1a64(freeze.id)}`, describeRequest(freeze)]))
+  if (hold !== undefined) wanted.set('hold', `${HELD_BY_ROUND}${hold}`)
   const present = caches.triggers.list().map(({ metadata }) => metadata)
-  for (const [name, freeze] of wanted)
+  for (const [name, reason] of wanted)
     if (!present.some((one) => one.name === name))
-      caches.triggers.record(
-        await client.create(CONFIG_MAPS, renderFreeze(cluster, { name, reason: describeRequest(freeze) })),
-      )
+      caches.triggers.record(await client.create(CONFIG_MAPS, renderFreeze(cluster, { name, reason })))
   for (const metadata of present)
     if (!wanted.has(metadata.name)) await ignoreNotFound(client.delete(CONFIG_MAPS, metadata))
 }

@@ -36,7 +36,7 @@ export class RunChecks {
   readonly #lastFailures = new Map<string, CheckResult>()
   readonly #calls = new Set<Promise<unknown>>()
 
-  constructor({ caller, request }: Session, options: RunOptions) {
+  constructor({ caller, request }: Pick<Session, 'caller' | 'request'>, options: Partial<RunOptions>) {
     this.all = request.checks
     this.timeoutMs = askTimeoutMs(options)
     this.#caller = caller
@@ -81,6 +81,20 @@ export class RunChecks {
   /** Runs each check that judges the whole cluster once. Returns what has failed, or '' if all of them pass. */
   failuresNow(): Promise<string> {
     return this.#failuresOf((check) => !judgesOneNode(check), undefined)
+  }
+
+  /** Runs each check of the whole cluster once, and shows what has changed. Returns those that fail, without their output. */
+  async failingNow(): Promise<{ role: RunCheck['role']; message: string }[]> {
+    const { cancel } = this.#caller
+    const due = this.all.filter((check) => !judgesOneNode(check))
+    const results = await Promise.all(due.map((check) => this.#call(check, undefined, cancel)))
+    cancel.throwIfAborted()
+    for (const result of results) this.#show(result)
+    return results.flatMap((result) =>
+      result.outcome === 0
+        ? []
+        : { role: result.check.role, message: `${titleOf(result)}: ${describeEnding(result.outcome)}` },
+    )
   }
 
   /**

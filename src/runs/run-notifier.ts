@@ -9,6 +9,7 @@ import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
 import { NOTIFICATION_EVENTS, type Receiver } from '../api/v1alpha1/notifications.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Endpoint, type SendDeps, sendNotification } from '../controllers/notifications/send.ts'
+import { HELD_BY_ROUND } from '../core/maintain/requests.ts'
 import type { ClusterRef } from '../core/notifications/payloads.ts'
 import { type Attempt, type Outbox, planOutbox, type Send } from '../core/notifications/plan-outbox.ts'
 import type { Notification, OperationRef } from '../core/notifications/transitions.ts'
@@ -140,7 +141,9 @@ export class RunNotifier {
   /** The operator's remedies name commands that need a Kobe server, and the operation's end is not the run's. */
   #asOfRun({ operation, remedy, ...notification }: Notification): Notification[] {
     if (operation === undefined || !['Started', 'Frozen', 'Resumed'].includes(notification.event)) return []
-    const own = notification.event === 'Frozen' && remedy && { remedy: `run \`${this.#options.unfreeze}\`` }
+    const own = notification.event === 'Frozen' &&
+      remedy &&
+      !notification.message.includes(HELD_BY_ROUND) && { remedy: `run \`${this.#options.unfreeze}\`` }
     return [{ ...notification, operation: this.#withPurpose(operation), ...own }]
   }
 }

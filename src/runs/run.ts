@@ -92,11 +92,15 @@ function refusalOf({ context, server }: RunCluster, error: unknown): RunError | 
   return fix ? new RunError('Denied', `cannot use the cluster of context ${context} at ${server}`, { fix }) : undefined
 }
 
+/** The arguments may contain a secret, so their digest is salted, slow to compute, and too short to identify a long secret. */
+export const digestOf = ({ command }: MaintainRequest, { virtual }: Pick<Caller, 'virtual'>, salt: string): string =>
+  virtual?.digestFor(salt) ??
+  scryptSync(JSON.stringify(command), salt, 4, { N: 2 ** 16, maxmem: 2 ** 27 }).toString('hex')
+
 function circumstancesOf({ request, cluster, caller }: Session, nodes: readonly Node[]): Circumstances {
-  // The arguments may contain a secret, so their digest is salted, slow to compute, and too short to identify a long secret.
-  const digestFor = (id: string): string =>
-    scryptSync(JSON.stringify(request.command), id, 4, { N: 2 ** 16, maxmem: 2 ** 27 }).toString('hex')
-  return { id: `${request.verb}-${randomHex(4)}`, digestFor, ...caller.virtual, nodes, now: cluster.clock.now() }
+  // A round has computed the digest already, which takes 64 MiB and would stall its other runs.
+  const digestFor = (salt: string): string => request.inRound?.round.digest ?? digestOf(request, caller, salt)
+  return { id: caller.virtual?.id ?? `${request.verb}-${randomHex(4)}`, digestFor, nodes, now: cluster.clock.now() }
 }
 
 async function startRunner(
@@ -109,6 +113,7 @@ async function startRunner(
   const runner = await OperationRunner.start({
     ...run,
     ...cluster,
+    hold: caller.hold,
     target: cluster.client,
     startHost: caller.virtual?.startHost,
     leftOut: untouchableNodes(nodes, await caller.surroundings()),
@@ -188,13 +193,17 @@ async function planToShow(request: MaintainRequest, plan: RolloutPlan, checks: R
 /** Chooses the nodes, and returns the plan with the refusals and notes of the command line. */
 async function makePlan(run: Session & Found & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
   const { caller, request, runner, store } = run
-  const { onlyIf, isNextNight } = request
+  const { onlyIf, isNextNight, inRound } = request
   const choice = await chooseNodes({
     runner,
     store,
     nodes,
     ask: onlyIf && ((asked) => askOnlyIf(run, onlyIf, asked)),
-    renew: isNextNight ? () => newIdentity(store.record.options, circumstancesOf(run, nodes)) : undefined,
+    mustRenew: inRound?.choosesNodes === true,
+    renew:
+      isNextNight && inRound?.choosesNodes !== false
+        ? () => newIdentity(store.record.options, circumstancesOf(run, nodes))
+        : undefined,
     signal: caller.cancel,
   })
   if (choice.plan.refused === undefined) refuseEarlierSuspects(request, store.record, nodes)

@@ -28,7 +28,11 @@ export interface Session {
  * Returns the time after which no node begins. It does not count from the start of the process, which may be late.
  * @throws RunError if no window is open, unless the request takes no node.
  */
-export function endOfWork({ request, cluster, caller }: Session): Pick<Session, 'until' | 'endsWithWindow'> {
+export function endOfWork({
+  request,
+  cluster,
+  caller,
+}: Pick<Session, 'request' | 'cluster' | 'caller'>): Pick<Session, 'until' | 'endsWithWindow'> {
   const { windows, isDryRun, mode } = request
   const [until, now] = [caller.until(), cluster.clock.now()]
   const [next] = union(windows.flatMap((window) => occurrences(window, { start: now, end: now + SEARCH_MS })))

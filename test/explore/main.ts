@@ -14,7 +14,8 @@
  *   --way NAME      only the seeds of this way, such as rotation or scale-down
  *   --trace         print what happens, and do not shrink
  * `npm run explore -- nights`: generated months of unattended patching. It takes --seeds, --seed and --trace too.
- * Options of all but the last three:
+ * `npm run explore -- waves`: generated fleets, through which one file takes a change. It takes the same options.
+ * Options of all but the last four:
  *   --mutants       instead: plant one defect after the other and see that each is caught
  *   --update        instead: write the golden logs anew
  *   --world NAME    only this world; may be given more than once
@@ -35,6 +36,7 @@ import { runMutants } from './mutants/run-mutants.ts'
 import { runNights } from './nights/run-nights.ts'
 import { exploreIn, inParallel } from './run-worlds.ts'
 import { updateGoldenLogs } from './sequences/golden.ts'
+import { runWaves } from './waves/run-waves.ts'
 
 const LANES = availableParallelism()
 /** Loading and optimizing the planners takes longer than most worlds do. */
@@ -62,12 +64,13 @@ export async function main(args: readonly string[]): Promise<number> {
   })
   if (positionals[0] === 'crash') return crash(values)
   if (positionals[0] === 'clusters') return clusters(values)
-  if (positionals[0] === 'nights') return nights(values)
+  if (positionals[0] === 'nights') return stories(runNights, values)
+  if (positionals[0] === 'waves') return stories(runWaves, values)
   const [subject = 'pools', ...more] = positionals
   const worlds = SUBJECTS.get(subject)
   if (worlds === undefined || more.length > 0) {
     console.error(
-      `there is nothing to explore called ${positionals.join(' ')}: say ${[...SUBJECTS.keys()].join(', ')}, clusters, nights or crash`,
+      `there is nothing to explore called ${positionals.join(' ')}: say ${[...SUBJECTS.keys()].join(', ')}, clusters, nights, waves or crash`,
     )
     return 2
   }
@@ -110,9 +113,9 @@ async function clusters(values: ClustersValues): Promise<number> {
   return 2
 }
 
-async function nights({ seed, seeds, trace, json }: ClustersValues): Promise<number> {
+async function stories(run: typeof runNights, { seed, seeds, trace, json }: ClustersValues): Promise<number> {
   if (/^\d+$/.test(seed) && /^[1-9]\d*$/.test(seeds))
-    return await runNights({ seeds: Array.from({ length: Number(seeds) }, (_, at) => Number(seed) + at), trace, json })
+    return await run({ seeds: Array.from({ length: Number(seeds) }, (_, at) => Number(seed) + at), trace, json })
   console.error('--seed and --seeds take whole numbers, and at least one seed must run')
   return 2
 }

@@ -20,6 +20,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'charts.md': 'test/e2e/charts/strict.test.ts',
   'check-a-cluster.md': 'test/e2e/nodes/check.test.ts',
   'patch-nodes.md': 'test/e2e/cli/maintain.test.ts',
+  'patch-many-clusters.md': 'test/e2e/nodes/waves.test.ts',
   'patch-unattended.md': 'test/e2e/nodes/changes.test.ts',
   'envtest.md': 'test/e2e/envtest/command.test.ts',
   'libraries.md': 'test/e2e/docs/libraries.test.ts',

@@ -91,9 +91,8 @@ export interface FleetOptions {
 
 export type Fleet = Awaited<ReturnType<typeof startFleet>>
 
-export async function startFleet({ seed, fill, operation, places }: FleetOptions) {
+export async function startFleet({ seed, fill, operation, places }: FleetOptions, clock = new FakeClock()) {
   Math.random = seededRandom(seed)
-  const clock = new FakeClock()
   const api = new FakeApiServer(clock)
   const apps = appsOfFleet(seed, fill)
   const scenario: Scenario = {

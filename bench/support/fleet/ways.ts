@@ -24,7 +24,7 @@ export type Sample = (status: Stored) => void
 /** Returns the last status of the operation. */
 export type Way = (fleet: Fleet, sample: Sample) => Promise<Stored>
 
-async function patchAndReboot({ api, clock, workMs }: Fleet, name: string): Promise<0> {
+export async function patchAndReboot({ api, clock, workMs }: Fleet, name: string): Promise<0> {
   const power = (state: string) =>
     api.patch(NODES, { name }, { metadata: { annotations: { [NODE_ANNOTATIONS.power]: state } } })
   await clock.after((workMs[Number(name.split('-').at(-1)) - 1] ?? 0) - REBOOT_MS)

@@ -175,6 +175,7 @@ export interface OptionValues {
   readonly size?: string
   readonly skip?: readonly string[]
   readonly skipCheck?: readonly string[]
+  readonly skipGate?: boolean
   readonly skipHostCheck?: boolean
   readonly soak?: string
   readonly ssh?: boolean

@@ -20,7 +20,10 @@ const GROUPS = {
 const MAX_UNGROUPED = 8
 const OTHERS = 'Options'
 
-export type Section = keyof typeof GROUPS | typeof OTHERS
+/** The sections that only options which name them belong to. */
+const NAMED = ['Checks', 'Room for pods', 'Without anybody watching'] as const
+
+export type Section = keyof typeof GROUPS | (typeof NAMED)[number] | typeof OTHERS
 
 export function groupOptions<Option extends { flags: string; section?: Section }>(
   options: readonly Option[],
@@ -30,5 +33,8 @@ export function groupOptions<Option extends { flags: string; section?: Section }
     const name = /--(\S+)/.exec(flags)?.[1] ?? ''
     return section ?? Object.entries(GROUPS).find(([, pattern]) => pattern.test(name))?.[0] ?? OTHERS
   }
-  return [OTHERS, ...Object.keys(GROUPS)].map((title) => [title, options.filter((option) => titleOf(option) === title)])
+  return [OTHERS, ...NAMED, ...Object.keys(GROUPS)].map((title) => [
+    title,
+    options.filter((option) => titleOf(option) === title),
+  ])
 }

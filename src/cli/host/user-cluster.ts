@@ -25,18 +25,26 @@ export interface UserCluster {
 }
 
 const MAX_CONTEXTS = 10
+const NAME_A_KUBECONFIG = 'name a kubeconfig that works with kubectl: --kubeconfig FILE'
+
+const namesOfContexts = (config: ReturnType<typeof parseKubeconfig>): string[] =>
+  (config['contexts'] as { name: string }[]).map(({ name }) => name)
 
 function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeClientOptions & { context: string } {
   if (mayUsePod && !files.some((file) => existsSync(file))) return { inCluster: true, context: 'in-cluster' }
   const config = parseKubeconfig({ text: mergeKubeconfigFiles(files) })
   const context = wanted ?? String(config['current-context'] ?? '')
-  const known = (config['contexts'] as { name: string }[]).map(({ name }) => name)
+  const known = namesOfContexts(config)
   if (known.includes(context)) return { context, kubeconfig: JSON.stringify({ ...config, 'current-context': context }) }
   throw usageError(
     `the kubeconfig ${files.join(', ')} has no ${context === '' ? 'current context' : `context ${context}`}`,
     known.length === 0 ? 'name another with --kubeconfig' : `choose one with --context: ${someOf(known, MAX_CONTEXTS)}`,
   )
 }
+
+/** Returns the names of the contexts in the chosen kubeconfig. */
+export const contextsOf = ({ files }: ClusterChoice): string[] =>
+  explainingKubeconfig(NAME_A_KUBECONFIG, () => namesOfContexts(parseKubeconfig({ text: mergeKubeconfigFiles(files) })))
 
 /**
  * Connects to the cluster of the chosen kubeconfig and context. Aborting `signal` closes the client, and ends any
@@ -46,7 +54,7 @@ export function connectUserCluster(
   { ask, signal }: Pick<CommandContext, 'ask' | 'signal'>,
   choice: ClusterChoice,
 ): UserCluster {
-  return explainingKubeconfig('name a kubeconfig that works with kubectl: --kubeconfig FILE', () => {
+  return explainingKubeconfig(NAME_A_KUBECONFIG, () => {
     const { context, ...source } = sourceOf(choice)
     const credentials = { ...source, console: { isInteractive: ask !== undefined, signal } }
     const clock = createServerClock()

@@ -15,7 +15,7 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CommandFacts, ListedMachine } from '../nodes/provider-facts.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { inheritedTrial, whyHeldBack, whySetAside, withEarlierFailure } from './held-nodes.ts'
+import { roleInTrial, whyHeldBack, whySetAside, withEarlierFailure } from './held-nodes.ts'
 import { currentBootId, hasStrayReboot, idOf, isChosen, isNamesake, isRecreated, RECREATED } from './node-changes.ts'
 import {
   type CommandRecord,
@@ -191,7 +191,10 @@ function ownStage(record: RunRecord, node: Node, circumstances: Circumstances, n
   const { name } = node.metadata
   const command = record.commands.get(name)
   if (!isChosen(record, name) || isNamesake(record, node) || (command && isWrittenOff(command)))
-    return { state: 'Running', command: { stage: 'NotChosen', ...inheritedTrial(record, name) } }
+    return {
+      state: 'Running',
+      command: { stage: 'NotChosen', ...roleInTrial(record, name, !whyLeftOut(circumstances, now)) },
+    }
   if (whySetAside(record, name) !== undefined)
     return { state: 'Running', command: { stage: 'Due', keepsCordon: command !== undefined && !isFinished(command) } }
   if (command !== undefined && !command.retry)

@@ -37,9 +37,15 @@ export function withEarlierFailure<Stage extends { readonly command: CommandFact
   return { ...stage, command: { ...stage.command, isSetAside: true, ...(!hasReadyCondition(node) && { leftOut }) } }
 }
 
-/** Returns the facts that make the run try a node which it has not chosen. */
-export const inheritedTrial = (
-  { unprovenBefore, provenParts }: RunRecord,
+/** Returns what a node that the run has not chosen has to do with its trials: it may be tried itself, or lend a pod. */
+export function roleInTrial(
+  record: RunRecord,
   name: string,
-): Pick<CommandFacts, 'earlier'> =>
-  unprovenBefore?.includes(name) ? { earlier: provenParts === undefined ? 'Unproven' : 'Proven' } : {}
+  mayBeDrained: boolean,
+): Pick<CommandFacts, 'earlier' | 'lendsPod'> {
+  const { unprovenBefore, provenParts, options } = record
+  return {
+    ...(unprovenBefore?.includes(name) && { earlier: provenParts === undefined ? 'Unproven' : 'Proven' }),
+    ...(options.needsProof && mayBeDrained && !isSkipped(record, name) && { lendsPod: true }),
+  }
+}

@@ -6,6 +6,7 @@ import type { WeeklyWindow } from '../../api/v1alpha1/weekly-window.ts'
 import type { RunCheck } from './checks.ts'
 import type { RunOptions, RunRecord } from './record.ts'
 import type { Resumption } from './resume.ts'
+import type { Round } from './rounds/round-mark.ts'
 
 export interface MaintainRequest extends Resumption {
   readonly verb: 'maintain' | 'retire'
@@ -32,13 +33,16 @@ export interface MaintainRequest extends Resumption {
   readonly windows: readonly WeeklyWindow[]
   /** What the notifications call the cluster. */
   readonly clusterName?: string | undefined
+  /** Set if the run is that of one cluster in a round. */
+  readonly inRound?: { readonly round: Round; readonly choosesNodes: boolean }
   readonly hasSelectors: boolean
   readonly selection: RunRecord['selection']
   readonly isDryRun: boolean
 }
 
 /** Returns how long each call of `--only-if`, of a check, and of the check of a playbook's hosts may take. */
-export const askTimeoutMs = ({ askTimeout = ASK_TIMEOUT }: RunOptions): number => parseDuration(askTimeout) ?? 0
+export const askTimeoutMs = ({ askTimeout = ASK_TIMEOUT }: Partial<RunOptions>): number =>
+  parseDuration(askTimeout) ?? 0
 
 interface Advice {
   readonly why?: string | undefined

@@ -44,7 +44,7 @@ export interface Circumstances {
   readonly now: number
   /** The ID that a new run gets. */
   readonly id: string
-  /** Returns the digest of the request's command, salted with the ID of a run. */
+  /** Returns the digest of the request's command, with the salt that `saltOf` gives. */
   readonly digestFor: (id: string) => string
 }
 
@@ -64,6 +64,10 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: FoundRun |
     `it is not running: continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
   )
 }
+
+/** The digests of a named change can be compared across runs and clusters. Any other run has a salt of its own. */
+export const saltOf = ({ change, edition = 0 }: Partial<RunRecord['options']>, id: string): string =>
+  change === undefined ? id : `${change.toLowerCase()}/${edition}`
 
 /** Whether the same command line starts a run and continues it. */
 export const isRepeatable = ({ isScheduled, options }: MaintainRequest): boolean =>
@@ -87,7 +91,10 @@ export function refuseOtherChange(request: MaintainRequest, stored: FoundRun): v
  */
 function withCommandOf(request: MaintainRequest, record: RunRecord, { nodes, digestFor }: Circumstances): RunRecord {
   if (record.options.retirement || record.options.drill || request.command.length === 0) return record
-  const next = { ...record, options: { ...record.options, commandDigest: digestFor(record.id) } }
+  const next = {
+    ...record,
+    options: { ...record.options, commandDigest: digestFor(saltOf(record.options, record.id)) },
+  }
   const repeats =
     request.options.change !== undefined || (request.isScheduled && record.options.program === request.program)
   return repeats ? withChangedCommand(next, nodes) : next
@@ -148,12 +155,12 @@ function readable({ record }: FoundRun): RunRecord {
   throw unfinishedRun('the record of the unfinished run cannot be read', why, 'give the run up with --abort')
 }
 
-/** Returns what a run gets when it starts. The digest of its command is taken with the new ID as the salt. */
+/** Returns what a run gets when it starts. The digest of its command may depend on the new ID. */
 export function newIdentity(
   options: RunRecord['options'],
   { id, now, digestFor }: Circumstances,
 ): Pick<RunRecord, 'id' | 'startedAt' | 'options'> {
-  const digest = options.commandDigest !== undefined && { commandDigest: digestFor(id) }
+  const digest = options.commandDigest !== undefined && { commandDigest: digestFor(saltOf(options, id)) }
   return { id, startedAt: formatTimestamp(now), options: { ...options, ...digest } }
 }
 

@@ -14,12 +14,14 @@ import { isSuspectOfRun, leftCordonsOf, nodesByName } from './node-changes.ts'
 import { changeOf, isFinished, isSameChange, type RunRecord, unprovenNodes, wayOfRun } from './record.ts'
 
 /**
- * What became of the node in the last run of one change. `digest` is that of its command, salted with `run`. Only the
+ * What became of the node in the last run of one change. `digest` is that of its command. Only the
  * receipt of a schedule has `command`, because only a schedule goes on after another change has replaced the node's last turn.
  */
 export type Receipt = AnyTurn & {
   readonly change: string
   readonly digest?: string
+  /** The number of the round, if a file with waves has brought the change. */
+  readonly round?: number
   /** Set if the run has stopped working before a moved pod had proven the change on this node. */
   readonly isUnproven?: true
 }
@@ -52,6 +54,7 @@ export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { optio
     outcome: isAssumed ? 'Assumed' : turn.outcome,
     change,
     digest: command?.digest ?? options.commandDigest,
+    round: options.round,
     command: options.scheduled ? command : undefined,
     succeededAt: successAfter(receiptFor(node, change), omitUndefined({ ...turn, command })),
   })
@@ -102,7 +105,9 @@ export function leftUnproven({ options }: RunRecord, nodes: readonly Node[]): st
   })
   const latest = receipts.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1)?.run
   return receipts.flatMap(({ node, run, isUnproven }) =>
-    isUnproven && run === latest && lastTurnOf(node)?.run === run ? node.metadata.name : [],
+    isUnproven && run === latest && (lastTurnOf(node)?.run === run || receiptsOf(node).at(-1)?.isUnproven)
+      ? node.metadata.name
+      : [],
   )
 }
 
@@ -144,10 +149,17 @@ export function standingOf(node: Node, change: string, since: number, now: numbe
   return { receipt: receipts.at(-1), succeededAt, hasChange }
 }
 
-/** Returns true if the node needs no turn, because it has had the change within `--older-than`, or at all if that is applied once. */
+/**
+ * Returns true if the node needs no turn, because it has had the change within `--older-than`, or at all if that is
+ * applied once. A node that has had it in the present round needs another turn only if the command has changed since.
+ */
 export function hasHadChange({ options, startedAt }: RunRecord, node: Node, now: number): boolean {
-  const { olderThan, isAppliedOnce } = options
-  if ((olderThan === undefined && !isAppliedOnce) || isSuspectOfRun(node)) return false
+  const { olderThan, isAppliedOnce, round, commandDigest } = options
+  if (isSuspectOfRun(node)) return false
+  const own = round === undefined ? undefined : receiptFor(node, changeOf(options))
+  if (own !== undefined && own.round === round && (own.outcome === 'Succeeded' || own.outcome === 'Assumed'))
+    return own.digest === commandDigest
+  if (olderThan === undefined && !isAppliedOnce) return false
   const since = olderThan === undefined ? 0 : momentOf(startedAt, 0) - (parseDuration(olderThan) ?? 0)
   return standingOf(node, changeOf(options), since, now).hasChange
 }

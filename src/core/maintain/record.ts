@@ -69,6 +69,11 @@ export interface RunOptions {
   readonly change?: string
   /** Whether the run leaves out every node that has ever had its named change. */
   readonly isAppliedOnce?: boolean
+  /** The number of the round that the run belongs to, and the edition of its script (`rounds/round-mark.ts`). */
+  readonly round?: number
+  readonly edition?: number
+  /** Whether a later wave waits for a proof. If no other node is drained after the changed ones, one lends a pod for the trial. */
+  readonly needsProof?: boolean
   /** Whether `--scheduled` began the run, and so may continue it. */
   readonly scheduled?: boolean
   /** With `--scheduled` or `--change`, the file name of the program that runs for each node. Its arguments may be secret, and are not stored. */

@@ -6,6 +6,7 @@
 import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { parseJson } from '../../base/parse-json.ts'
+import { asTyped } from '../../base/shell-quoted.ts'
 
 export interface RunRequest {
   /** A random ID, by which the run acknowledges the request. */
@@ -13,6 +14,8 @@ export interface RunRequest {
   readonly requestedBy: string
   readonly since: string
   readonly reason?: string
+  /** The change of the file with which `freeze --file` has set it. */
+  readonly change?: string
 }
 
 export interface RunRequests {
@@ -56,7 +59,10 @@ export const describeFreeze = (freeze: RunRequest): string => `the freeze ${free
 
 /** Returns the freezes with `added`, which replaces only one of the same user and reason. */
 export const withFreeze = (freezes: readonly RunRequest[], added: RunRequest): RunRequest[] => [
-  ...freezes.filter(({ requestedBy, reason }) => requestedBy !== added.requestedBy || reason !== added.reason),
+  ...freezes.filter(
+    ({ requestedBy, reason, change }) =>
+      requestedBy !== added.requestedBy || reason !== added.reason || change !== added.change,
+  ),
   added,
 ]
 
@@ -72,3 +78,10 @@ export function freezesToLift(freezes: readonly RunRequest[], { user, id, all }:
   if (id !== undefined) return freezes.filter((freeze) => freeze.id === id)
   return freezes.length === 1 ? freezes.filter(({ requestedBy }) => requestedBy === user) : []
 }
+
+/** The beginning of the reason with which a round pauses the run of one cluster. No `unfreeze` there ends such a pause. */
+export const HELD_BY_ROUND = 'by its round, because '
+
+/** Returns the advice of one cluster's run as the line of a file with waves has to follow it. */
+export const fixInRound = (fix: string | undefined, context: string): string | undefined =>
+  fix?.replace('--resume', `--context ${asTyped(context)} --resume`)

@@ -42,7 +42,7 @@ type Judgement = Omit<Verdict, 'message'> & {
 }
 
 /** The cause is left out if it quotes the output of the user's commands, which may contain secrets. */
-const describeError = ({ message, advice: { why, quotesOutput } }: RunError): string =>
+export const describeError = ({ message, advice: { why, quotesOutput } }: RunError): string =>
   why === undefined || quotesOutput ? message : `${message}: ${why}`
 
 function judgeRefusal(error: RunError, isScheduled: boolean): Judgement {

@@ -29,6 +29,10 @@ test.each([
 })
 
 test.for(RULES)('a planted defect trips the rule %s', async (rule) => {
-  const { stdout } = await promisify(execFile)(NODE, [join(ROOT, 'test/explore/nights/with-defect.ts'), rule])
+  const { stdout } = await promisify(execFile)(NODE, [
+    join(ROOT, 'test/explore/mutants/with-defect.ts'),
+    'nights',
+    rule,
+  ])
   expect(JSON.parse(stdout).seedsThatViolate[rule]).toBe(1)
 })

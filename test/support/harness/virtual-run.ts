@@ -63,7 +63,7 @@ async function reboot({ api, clock }: RunWorld, name: string): Promise<CommandOu
 }
 
 /** Returns the command line that starts the run, or that resumes the one which the cluster has. */
-async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<MaintainRequest> {
+export async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<MaintainRequest> {
   const { options: { scheduled = false, ...options } = {}, retry = [], script = 'patch', selector } = run
   const { record } = (await readRun(api.client())) ?? {}
   const unknown = (record ? unfinishedCommands(record) : []).flatMap(([name, { outcome, retirement }]) =>
@@ -90,11 +90,16 @@ async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<MaintainRe
 }
 
 /** Returns what a process reaches the world through. Once `life` is aborted, no timer of it fires and no request of it arrives. */
-function connect({ api, clock, log }: RunWorld, life: AbortSignal): { cluster: RunCluster; log: Log } {
+export function connect(
+  { api, clock, log }: RunWorld,
+  life: AbortSignal,
+  isSilent = () => false,
+): { cluster: RunCluster; log: Log } {
   const setTimer: Clock['setTimer'] = (ms, fn) => clock.setTimer(ms, () => life.aborted || fn())
   const client = () => ({
     ...api.client(() => {
       if (life.aborted) throw new KubeError('Unreachable', 'the process is dead')
+      if (isSilent()) throw new KubeError('Unreachable', 'connect ETIMEDOUT')
     }),
     close: () => undefined,
     disconnect: () => undefined,
@@ -120,14 +125,21 @@ async function answerOf({ checks = [], answer, onlyIf }: VirtualRun, call: Call)
   return (await answer?.(checks.find(({ command }) => command === call.command)!, node, call.signal)) ?? 0
 }
 
-/** Performs the request, and moves the clock until it has an outcome or its process is killed. */
-async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRun) {
+export interface VirtualProcess extends ReturnType<typeof connect> {
+  /** Aborting `life` kills the process, and aborting `cancel` is its Ctrl-C. */
+  readonly life: AbortController
+  readonly cancel: AbortController
+  readonly seen: { plan?: Stored; status?: Stored }
+}
+
+export function callerOf(
+  world: RunWorld,
+  run: VirtualRun,
+  { life, cancel, cluster, log, seen }: VirtualProcess,
+): Caller {
   const { clock } = world
   const { command = (node) => reboot(world, node), script = 'patch' } = run
-  const [life, cancel] = [new AbortController(), new AbortController()]
-  const { cluster, log } = connect(world, life.signal)
-  const seen: { plan?: Stored; status?: Stored; outcome?: Outcome; failure?: unknown } = {}
-  const caller: Caller = {
+  return {
     ...{ identity: `process at ${clock.now()}`, host: 'laptop' },
     receivers: (run.receivers ?? []).map((one) => ({
       ...one,
@@ -169,6 +181,15 @@ async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRu
       startHost: async () => ({ client: new FakeApiServer(cluster.clock).client(), close: async () => undefined }),
     },
   }
+}
+
+/** Performs the request, and moves the clock until it has an outcome or its process is killed. */
+async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRun) {
+  const { clock } = world
+  const [life, cancel] = [new AbortController(), new AbortController()]
+  const { cluster, log } = connect(world, life.signal)
+  const seen: { plan?: Stored; status?: Stored; outcome?: Outcome; failure?: unknown } = {}
+  const caller = callerOf(world, run, { life, cancel, cluster, log, seen })
   if (run.diesAfter) world.api.listeners.push(({ object }) => seen.outcome || (run.diesAfter!(object) && life.abort()))
   await clock.advance(START_MS)
   performRun(request, cluster, caller).then(

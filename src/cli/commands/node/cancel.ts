@@ -27,6 +27,8 @@ export const cancelCommand = defineCommand({
   ],
   async run(context, input) {
     // The import is lazy because the module pulls in a Kubernetes client, which most commands do not need.
+    if (targetsRun(input) && input.options.file)
+      return await (await import('./run/every-cluster.ts')).cancelFile(context, input)
     if (targetsRun(input)) return await (await import('./run/steer-run.ts')).cancelRun(context, input)
     const { output } = context
     const timeoutMs = durationOption(input, 'timeout')

@@ -1,5 +1,5 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
+import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { type FreezeView, freezeOrigin } from '../../nodes/cluster-table.ts'
 import { UserError, usageError } from '../../user-error.ts'
@@ -23,6 +23,8 @@ export const freezeCommand = defineCommand({
   ],
   async run(context, input) {
     // The import is lazy because the module pulls in a Kubernetes client, which most commands do not need.
+    if (targetsRun(input) && input.options.file)
+      return await (await import('./run/every-cluster.ts')).freezeFile(context, input)
     if (targetsRun(input)) return await (await import('./run/steer-run.ts')).freezeRun(context, input)
     const name = requireName(input)
     const body = omitUndefined<{ reason?: string }>({ reason: stringOption(input, 'reason') })
@@ -42,6 +44,11 @@ function requireUsableId(input: CommandInput): void {
   if (!targetsRun(input)) throw usageError('--id names a freeze of runs', 'add --context, or remove --id')
 }
 
+const unfreezeRuns = async (context: CommandContext, input: CommandInput): Promise<undefined> =>
+  input.options.file
+    ? await (await import('./run/every-cluster.ts')).unfreezeFile(context, input)
+    : await (await import('./run/steer-run.ts')).unfreezeRun(context, input)
+
 export const unfreezeCommand = defineCommand({
   details: [
     'Lifts your own freeze and any that Kobe set after a failure. Other freezes are listed, and stay unless you add --all. A',
@@ -49,7 +56,7 @@ export const unfreezeCommand = defineCommand({
     'ManagedCluster.',
     '',
     'With --context, it lifts the freeze of the runs if that is yours and the only one. If there are several, it lists',
-    'them, and lifts only the one that --id names.',
+    'them, and lifts only the one that --id names. With --file, it lifts only what `kobe node freeze --file` has set.',
   ].join('\n'),
   examples: [
     ['kobe node unfreeze prod-1', 'resume'],
@@ -63,7 +70,7 @@ export const unfreezeCommand = defineCommand({
   ],
   async run(context, input) {
     requireUsableId(input)
-    if (targetsRun(input)) return await (await import('./run/steer-run.ts')).unfreezeRun(context, input)
+    if (targetsRun(input)) return await unfreezeRuns(context, input)
     const name = requireName(input)
     const all = input.options.all === true
     const query = all ? ({ all: 'true' } as const) : {}

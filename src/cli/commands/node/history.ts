@@ -1,5 +1,5 @@
 import { defineCommand } from '../../define-command.ts'
-import { KUBECONFIG_OPTIONS } from './kubeconfig-options.ts'
+import { FILE_OPTION, KUBECONFIG_OPTIONS } from './kubeconfig-options.ts'
 
 export const historyCommand = defineCommand({
   details: [
@@ -17,10 +17,14 @@ export const historyCommand = defineCommand({
   offline: true,
   options: [
     ...KUBECONFIG_OPTIONS,
+    FILE_OPTION,
     { flags: '--change <name>', description: 'only the runs of this change' },
     { flags: '--node <name>', description: 'only what became of this node; may be repeated', repeatable: true },
     { flags: '--since <duration>', description: 'only the runs that have ended within this time, such as 31d' },
   ],
   // The import is lazy because the module pulls in a Kubernetes client, which most commands do not need.
-  run: async (context, input) => await (await import('./run/run-history.ts')).showHistory(context, input),
+  run: async (context, input) =>
+    input.options.file
+      ? await (await import('./run/every-cluster.ts')).historyOfFile(context, input)
+      : await (await import('./run/run-history.ts')).showHistory(context, input),
 })

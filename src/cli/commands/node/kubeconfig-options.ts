@@ -52,6 +52,13 @@ export function clusterChoice(caller: CommandContext, input: CommandInput): Clus
   return { files, context, mayUsePod: caller.env.inCluster && !isNamed }
 }
 
+export const FILE_OPTION: OptionDefinition = {
+  flags: '--file <file>',
+  description: 'act on every cluster in this file of `kobe node maintain`',
+  complete: 'file',
+  once: true,
+}
+
 /** The same options for a command that otherwise takes the name of a ManagedCluster. */
 export const RUN_TARGET_OPTIONS: readonly OptionDefinition[] = [
   {
@@ -62,6 +69,7 @@ export const RUN_TARGET_OPTIONS: readonly OptionDefinition[] = [
     once: true,
   },
   { flags: '--context <name>', description: 'the same, for this context of your kubeconfig', once: true },
+  FILE_OPTION,
 ]
 
 /**
@@ -69,7 +77,7 @@ export const RUN_TARGET_OPTIONS: readonly OptionDefinition[] = [
  * `ofServer` are the options that only the latter has.
  */
 export function targetsRun(input: CommandInput, ofServer: readonly OptionName[] = []): boolean {
-  const own = firstGiven(input, ['kubeconfig', 'context'])
+  const own = firstGiven(input, ['kubeconfig', 'context', 'file'])
   const option = firstGiven(input, ofServer)
   const other = input.args[0] === undefined ? option && flagOf(option) : 'a name'
   if (own !== undefined && other !== undefined)

@@ -20,6 +20,7 @@ import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
 import type { ClusterNode } from '../model.ts'
+import { lendsPod } from '../state/command.ts'
 import { isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
@@ -236,7 +237,8 @@ export const nodesStillUp = ({ batch, byName }: RunFacts): ClusterNode[] =>
   (batch?.nodes ?? []).flatMap((entry) => {
     const member = byName.get(entry.name)
     const stage = member?.machine?.command?.stage
-    const isUnchanged = stage === undefined ? member?.node?.bootId === entry.bootId : stage === 'Due'
+    const isUnchanged =
+      stage === undefined ? member?.node?.bootId === entry.bootId : stage === 'Due' || lendsPod(member)
     return member !== undefined && isUnchanged && !isStaying(entry) ? member : []
   })
 

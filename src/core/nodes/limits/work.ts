@@ -1,6 +1,10 @@
 /** Decides which nodes an operation still has to restart, upgrade or replace. */
 
+import { memoize } from '../../../base/memoize.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { podsOn } from '../availability/workloads.ts'
 import type { ClusterNode } from '../model.ts'
+import { isDue, lendsPod } from '../state/command.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { restartReason } from '../state/restart.ts'
 import {
@@ -8,7 +12,9 @@ import {
   hasFailedToJoin,
   hasMachine,
   isOrphan,
+  isSchedulableWorker,
   isSelected,
+  isServing,
   isStopped,
   type RunFacts,
 } from '../state/run-facts.ts'
@@ -34,6 +40,26 @@ const isDueAgain = (facts: RunFacts, member: ClusterNode): boolean =>
 export const needsRepair = (facts: RunFacts, member: ClusterNode): boolean =>
   isDead(facts, member) && ((member.type === 'worker' && hasMachine(member)) || isNamed(facts, member))
 
+/** Only the drain of a later node moves a pod onto a changed one. After the last chosen node, one other node is asked for that pod. */
+const needsLender = memoize(({ lock, observed, byName }: RunFacts): boolean => {
+  const isStillToGo = (member: ClusterNode): boolean =>
+    isDue(member) && !member.machine?.command?.leftOut && !member.machine?.command?.isSetAside && !isProtected(member)
+  const hasAsked = lock.skipped?.some(({ name }) => lendsPod(byName.get(name)))
+  return lock.changed !== undefined && !lock.proven && !hasAsked && !observed.members.some(isStillToGo)
+})
+
+const isProtected = ({ node, workload }: ClusterNode): boolean =>
+  !!node?.doNotDisrupt || !!workload?.protectedPods?.length
+
+const isLender = (facts: RunFacts, member: ClusterNode): boolean =>
+  lendsPod(member) &&
+  needsLender(facts) &&
+  isSchedulableWorker(member) &&
+  isServing(member) &&
+  !isProtected(member) &&
+  !member.workload?.longJobs.length &&
+  podsOn(facts, member.name).some(needsNewPlace)
+
 /**
  * Returns true if the operation has to change this node, for example because it is outdated, stopped or due for a
  * restart. An annotation left by an earlier operation does not count, because it is removed before any batch.
@@ -42,6 +68,7 @@ export function isWork(facts: RunFacts, member: ClusterNode): boolean {
   if (facts.profile.changesVersion) return differs(facts, member)
   const replaces = facts.profile.launchesMachines
   if (replaces && hasFailedToJoin(facts, member)) return true
+  if (isLender(facts, member)) return true
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
   if (isDueAgain(facts, member)) return true
   if (replaces) return isOrphan(member) || differs(facts, member) || needsRepair(facts, member)

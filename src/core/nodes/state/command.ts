@@ -23,6 +23,8 @@ export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean =>
 export const isNotChosen = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'NotChosen'
 
 /** Returns true if the node is selected for the run, and its command has not started yet. */
+export const lendsPod = (member: ClusterNode | undefined): boolean => member?.machine?.command?.lendsPod === true
+
 export const isDue = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'Due'
 
 export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): boolean => cluster === MAINTENANCE_OWNER

@@ -22,7 +22,7 @@ export const hasFinalizer = ({ metadata }: NodeOperation): boolean =>
   (metadata.finalizers ?? []).includes(Finalizer.nodeOperation)
 
 /** Returns the reason of the Ready condition. */
-export const reasonOf = ({ status }: NodeOperation): string | undefined =>
+export const reasonOf = ({ status }: Pick<NodeOperation, 'status'>): string | undefined =>
   findCondition(status?.conditions, ConditionType.Ready)?.reason
 
 /** Returns true if an operation that ends for this reason has locked its cluster only to store settings, and has touched no node. */

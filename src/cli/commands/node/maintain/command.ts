@@ -20,6 +20,7 @@ export const maintainCommand = defineCommand({
       "kobe node maintain --change updates --scheduled --yes --window '03:00-06:00 UTC' -- ./patch.sh {node}",
       'every night',
     ],
+    ['kobe node maintain --file os-updates.yaml --yes', 'take a change through several clusters'],
     ['kobe node maintain --abort', 'give up the unfinished run'],
   ],
   offline: true,
@@ -27,7 +28,7 @@ export const maintainCommand = defineCommand({
   options: [...KUBECONFIG_OPTIONS, ...optionsOf('maintain')],
   async run(context, input) {
     // The import is lazy because the module pulls in the controllers, which most commands do not need.
-    const { maintain } = await import('./maintain.ts')
+    const { maintain } = await import('./maintain-file.ts')
     return await maintain(context, input)
   },
 })

@@ -32,22 +32,32 @@ type RunOption = Omit<OptionDefinition, 'flags' | 'description'> & { maintain?: 
 /** The options by their section of the help, and then by their flags. */
 const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOption>> } = {
   Options: {
-    '--replace': { retire: "after each node's command, wait for a new node to join, such as one from a scaling group" },
-    '--room-window <nodes>': {
-      retire:
-        'with --make-room: for how many nodes room is made at a time (default: 10% of the chosen nodes, and at least 2)',
+    '-f, --file <file>': {
+      maintain: 'read the options, the command and the waves of clusters from this YAML file; flags win',
+      complete: 'file',
+      once: true,
     },
+    '--replace': { retire: "after each node's command, wait for a new node to join, such as one from a scaling group" },
     '-y, --yes': { both: 'do not ask; required without a terminal' },
     '--dry-run': { both: 'print the plan and change nothing; exits with 11 if it would be refused' },
     '--reboots': { maintain: 'the command reboots every node: wait for a new boot ID' },
-    '--recreates': { maintain: 'the command makes each Node register anew, as a reinstallation does' },
-    '--no-settle-every-node': {
-      maintain: 'wait for --settle-time on the first node, and on later ones only after a node has rebooted',
-    },
     '--healthy-if <command>': {
       both: 'a check of your service, which must exit with 0 throughout the run; may be repeated',
       repeatable: true,
     },
+    '--change <name>': {
+      maintain:
+        'what the command brings, such as CVE-2027-0001; each node gets it once, unless an option such as --older-than makes it recur',
+    },
+    '--resume': { both: 'continue the unfinished run; a command that failed runs again' },
+    '--abort': {
+      maintain:
+        'give up the unfinished run, and remove its annotations, taints and records; --change says which of two',
+      retire:
+        'give up the unfinished run, and return its nodes to service; with --label, --zone or --node, also return nodes that are already retired',
+    },
+  },
+  Checks: {
     '--next-if <command>': {
       maintain:
         'a check that must exit with 0 before the next node is drained; with {node} or {address}, it runs for each node after its uncordon; may be repeated',
@@ -59,9 +69,8 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
       retire: `how long to wait for --next-if (default: ${DEFAULT_RECOVERY_TIMEOUT})`,
     },
     '--without-checks': { both: "with --resume: continue without the run's --healthy-if and --next-if checks" },
-    '--job-timeout <duration>': {
-      both: `how long a node waits for its pods with the label kobe.kunobi.ninja/drain=wait-completed, before they are evicted (default: ${DEFAULT_JOB_TIMEOUT})`,
-    },
+  },
+  'Room for pods': {
     '--make-room': {
       both: 'if pods fit on no other node, have an autoscaler add nodes for placeholder pods before any is evicted',
     },
@@ -72,28 +81,33 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     '--room-image <image>': {
       both: `with --make-room: the image of the placeholders (default: ${DEFAULT_ROOM.image})`,
     },
-    '--report <file>': {
-      both: 'write the timeline to this file, also after a failure: JSON if it ends with .json, otherwise Markdown',
-      complete: 'file',
+    '--room-window <nodes>': {
+      retire:
+        'with --make-room: for how many nodes room is made at a time (default: 10% of the chosen nodes, and at least 2)',
     },
-    '--change <name>': {
+  },
+  'Without anybody watching': {
+    '--scheduled': {
       maintain:
-        'what the command brings, such as CVE-2027-0001; each node gets it once, unless an option such as --older-than makes it recur',
+        'for a schedule: continue the unfinished run that this option began, or else start one; the node that Kobe runs on may be left out',
     },
-    '--reason <text>': { both: 'why you start the run, such as a ticket; shown in the status, Events and report' },
+    '--window <times>': {
+      both: "begin no drain or command outside of these times, such as 'Mon-Fri 03:00-06:00 Europe/Berlin'; may be repeated",
+      repeatable: true,
+    },
+    '--until <time>': {
+      both: 'start no command after this time or duration, such as 05:30 or 2h; --resume does the rest',
+    },
     '--notify <receiver>': {
       both: 'send notifications to webhook=SOURCE, slack=SOURCE, pagerduty=SOURCE or heartbeat=SOURCE, where env:NAME or file:PATH has the address or key; may be repeated',
       repeatable: true,
     },
     '--cluster-name <name>': { both: 'what notifications call the cluster (default: its context)' },
-    '--scheduled': {
-      maintain:
-        'for a schedule: continue the unfinished run that this option began, or else start one; the node that Kobe runs on may be left out',
+    '--reason <text>': { both: 'why you start the run, such as a ticket; shown in the status, Events and report' },
+    '--report <file>': {
+      both: 'write the timeline to this file, also after a failure: JSON if it ends with .json, otherwise Markdown',
+      complete: 'file',
     },
-    '--retry-changed': {
-      maintain: 'with --resume: run the command again for every node that has had it, before the remaining nodes',
-    },
-    '--order-by <label>': { both: asInRollout('--order-by') },
   },
   'Which nodes': {
     '--only-if <command>': {
@@ -124,6 +138,14 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     '--if-required': { maintain: refused('--if-required'), hidden: true },
   },
   Pace: {
+    '--order-by <label>': { both: asInRollout('--order-by') },
+    '--job-timeout <duration>': {
+      both: `how long a node waits for its pods with the label kobe.kunobi.ninja/drain=wait-completed, before they are evicted (default: ${DEFAULT_JOB_TIMEOUT})`,
+    },
+    '--recreates': { maintain: 'the command makes each Node register anew, as a reinstallation does' },
+    '--no-settle-every-node': {
+      maintain: 'wait for --settle-time on the first node, and on later ones only after a node has rebooted',
+    },
     '--settle-time <duration>': {
       maintain: `without --reboots: how long each node stays cordoned in case it reboots late, or 0s (default: ${RUN_DEFAULTS.settleTime})`,
     },
@@ -139,13 +161,6 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
         'how long a moved pod must stay Ready on a patched node before more pods move (default: 1m with --healthy-if, and otherwise 30s)',
       retire:
         'how long the first moved pod must stay Ready before more pods move (default: 1m with --healthy-if, and otherwise 30s)',
-    },
-    '--until <time>': {
-      both: 'start no command after this time or duration, such as 05:30 or 2h; --resume does the rest',
-    },
-    '--window <times>': {
-      both: "begin no drain or command outside of these times, such as 'Mon-Fri 03:00-06:00 Europe/Berlin'; may be repeated",
-      repeatable: true,
     },
     '--command-timeout <duration>': {
       both: `end the command after this long (default: ${RUN_DEFAULTS.commandTimeout})`,
@@ -163,9 +178,12 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     '--max-unavailable <amount>': { both: asInRollout('--max-unavailable') },
   },
   'After a failure': {
+    '--retry-changed': {
+      maintain:
+        'with --resume, or after an edit of the script of a file with waves: run the command again for every node that has had it',
+    },
     '--no-reboots': { maintain: "with --resume: turn off the run's --reboots" },
     '--no-recreates': { maintain: "with --resume: turn off the run's --recreates" },
-    '--resume': { both: 'continue the unfinished run; a command that failed runs again' },
     '--retry <node>': {
       maintain:
         'with --resume: run the command again for this node, even if it is finished or suspected to be broken; may be repeated',
@@ -183,14 +201,11 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
       maintain:
         'go on without this many workers that fail or are down; a failure before the change is proven still stops the run (default: 0)',
     },
-    '--abort': {
-      maintain:
-        'give up the unfinished run, and remove its annotations, taints and records; --change says which of two',
-      retire:
-        'give up the unfinished run, and return its nodes to service; with --label, --zone or --node, also return nodes that are already retired',
-    },
   },
   'Setting a safety rule aside': {
+    '--skip-gate': {
+      maintain: 'with --file and --context: change this cluster although the earlier waves have not passed',
+    },
     '--allow-pool-growth': {
       retire: 'let pods move to nodes that join during the run and match --label, instead of stopping',
     },

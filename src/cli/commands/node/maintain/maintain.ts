@@ -8,6 +8,7 @@ import { warnOfShellSyntax } from '../../../../runs/ask-nodes.ts'
 import type { Caller } from '../../../../runs/caller.ts'
 import { clusterId, clusterNameOf } from '../../../../runs/notify.ts'
 import { GRANT_RIGHTS } from '../../../../runs/require-rights.ts'
+import type { Connection } from '../../../../runs/rounds/round-caller.ts'
 import { performRun } from '../../../../runs/run.ts'
 import { type CommandContext, type CommandInput, listOption } from '../../../define-command.ts'
 import { clusterError, connectUserCluster, describeCluster } from '../../../host/user-cluster.ts'
@@ -20,7 +21,7 @@ import { CommandCluster } from './command-cluster.ts'
 import { captureCommand, requireProgram, runNodeCommand } from './node-command.ts'
 import { readReceivers } from './notify.ts'
 import { requireReportFile, writeReport } from './report-file.ts'
-import { parseRequest, parseRetirement, type TypedRequest } from './request.ts'
+import { parseRetirement, type TypedRequest } from './request.ts'
 import { printAbort, printRunResult } from './run-result.ts'
 import { questionOf, questionOfAbort, showPlan, warnWithoutPlaceholder } from './show-plan.ts'
 import { followerOf } from './show-progress.ts'
@@ -29,20 +30,29 @@ import { isText, type Terminal } from './terminal.ts'
 import { parseUntil } from './until-option.ts'
 import { userErrorOfRun } from './way-out.ts'
 
-export const maintain = async (context: CommandContext, input: CommandInput): Promise<ExitCode> =>
-  await runRequest(context, input, parseRequest(input))
-
 export const retire = async (context: CommandContext, input: CommandInput): Promise<ExitCode> =>
   await runRequest(context, input, parseRetirement(input))
 
-export async function runRequest(
+/** Refuses what would otherwise fail only after a node is drained, and returns the receivers. */
+export function prepareRequest(
+  { cwd }: CommandContext,
+  input: CommandInput,
+  request: TypedRequest,
+): Caller['receivers'] {
+  const { command, onlyIf = [], checks, file } = request
+  for (const words of [command, onlyIf, ...checks.map((check) => check.command)])
+    requireProgram(words, file?.folder ?? cwd)
+  requireReportFile(request, cwd)
+  return readReceivers(listOption(input, 'notify'), cwd)
+}
+
+/** Connects to the cluster that `input` chooses, and the terminal of `context` to a run there. */
+export async function connect(
   context: CommandContext,
   input: CommandInput,
   request: TypedRequest,
-): Promise<ExitCode> {
-  requirePrograms(request, context.cwd)
-  requireReportFile(request, context.cwd)
-  const receivers = readReceivers(listOption(input, 'notify'), context.cwd)
+  receivers: Caller['receivers'],
+): Promise<Connection & { readonly terminal: Terminal }> {
   const closing = new AbortController()
   const close = (): void => closing.abort()
   const choice = clusterChoice(context, input)
@@ -54,32 +64,55 @@ export async function runRequest(
   const files = { ofRun: choice.files, ofCaller: defaultKubeconfigs(context) }
   const commandCluster = new CommandCluster({ ...cluster, context: name }, files)
   const terminal = { context, request, cluster, commandCluster, ending: new AbortController() }
-  const caller = { ...callerAt(terminal), receivers }
-  for (const check of request.checks) warnOfShellSyntax(caller, optionOf(check), check.command)
-  caller.say('Info', describeCluster(cluster))
-  try {
-    const target = { ...cluster, client: { ...cluster.client, close }, clientAt: clientsWith(cluster.credentials) }
-    const { abort, ending, undelivered = [], refusesPlan, error } = await performRun(request, target, caller)
-    if (abort) await printAbort(terminal, abort)
-    if (ending) printRunResult({ ...terminal, ...ending }, undelivered)
-    if (error) throw userErrorOfRun(error, request, caller.kill.aborted ? caller.kill : context.signal)
-    return refusesPlan ? EXIT.refused : EXIT.ok
-  } catch (error) {
-    throw clusterError(cluster, error, GRANT_RIGHTS)
-  } finally {
-    close()
-    commandCluster.close()
+  return {
+    terminal,
+    clusterOptions: request.clusterOptions,
+    cluster: { ...cluster, client: { ...cluster.client, close }, clientAt: clientsWith(cluster.credentials) },
+    caller: { ...callerAt(terminal), receivers },
+    async report({ abort, ending, undelivered = [] }) {
+      if (abort) await printAbort(terminal, abort)
+      if (ending) printRunResult({ ...terminal, ...ending }, undelivered)
+    },
+    close() {
+      close()
+      commandCluster.close()
+    },
   }
 }
 
-function requirePrograms({ command, onlyIf = [], checks }: TypedRequest, cwd: string): void {
-  for (const words of [command, onlyIf, ...checks.map((check) => check.command)]) requireProgram(words, cwd)
+export async function runRequest(
+  context: CommandContext,
+  input: CommandInput,
+  request: TypedRequest,
+  receivers = prepareRequest(context, input, request),
+): Promise<ExitCode> {
+  const { terminal, cluster, caller, report, close } = await connect(context, input, request, receivers)
+  for (const check of request.checks) warnOfShellSyntax(caller, optionOf(check), check.command)
+  caller.say('Info', describeCluster(terminal.cluster))
+  try {
+    const outcome = await performRun(request, cluster, caller)
+    await report(outcome)
+    if (outcome.error) throw userErrorOfRun(outcome.error, request, caller.kill.aborted ? caller.kill : context.signal)
+    return outcome.refusesPlan ? EXIT.refused : EXIT.ok
+  } catch (error) {
+    throw clusterError(terminal.cluster, error, GRANT_RIGHTS)
+  } finally {
+    close()
+  }
+}
+
+export async function confirm(context: CommandContext, { given }: TypedRequest, question: string): Promise<void> {
+  if (given.yes) return
+  if (context.ask === undefined)
+    throw usageError('nothing was changed, because there is no terminal to ask on', 'add --yes, before any `--`')
+  await requireYes(context, question)
 }
 
 function callerAt(terminal: Terminal): Omit<Caller, 'receivers'> {
   const { context, request, cluster, commandCluster } = terminal
   const { output, format } = context
   const { clock } = cluster
+  const ofCommands = { ...context, cwd: request.file?.folder ?? context.cwd }
   const printers: Record<Parameters<Caller['say']>[0], (text: string) => unknown> = {
     Info: (text) => isText(context) && output.line(text),
     Step: (text) => isText(context) && output.hint(text),
@@ -106,18 +139,15 @@ function callerAt(terminal: Terminal): Omit<Caller, 'receivers'> {
       if (format === 'json') output.event({ event: 'check', ...event })
       else (isText(context) ? output.line : output.note)(text)
     },
-    async confirm(what) {
-      if (request.given.yes) return
-      if (context.ask === undefined)
-        throw usageError('nothing was changed, because there is no terminal to ask on', 'add --yes, before any `--`')
-      await requireYes(
+    confirm: (what) =>
+      confirm(
         context,
+        request,
         'plan' in what ? questionOf(terminal, what.plan) : questionOfAbort(terminal, what.givenBack),
-      )
-    },
+      ),
     runCommand: async (call) =>
-      call.command.length === 0 ? 0 : await runNodeCommand(context, { ...call, cluster: commandCluster }),
-    capture: (call, mergesStreams) => captureCommand(context, { ...call, cluster: commandCluster }, mergesStreams),
+      call.command.length === 0 ? 0 : await runNodeCommand(ofCommands, { ...call, cluster: commandCluster }),
+    capture: (call, mergesStreams) => captureCommand(ofCommands, { ...call, cluster: commandCluster }, mergesStreams),
     follow: followerOf(terminal),
     causeOf: (ended) => causeText(context, ended),
     keepReport: (ending) => writeReport(terminal, ending),

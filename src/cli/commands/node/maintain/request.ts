@@ -31,6 +31,8 @@ import { parseWindow } from './window-option.ts'
 export interface TypedRequest extends MaintainRequest {
   /** The options as the user gave them, from which an error builds the command line to try next. */
   readonly given: CommandInput['options']
+  /** With `--file`: the flags and the command without those of the file, and the folder in which the commands run. */
+  readonly file?: { readonly flags: Pick<CommandInput, 'options' | 'rest'>; readonly folder: string }
   /** When the command line was read, by this machine's clock. */
   readonly givenAt: number
   /** The name under which the output shows the command, if Kobe built the command itself, as `kobe node drill` does. */
@@ -182,7 +184,7 @@ function changeOptionsOf(input: CommandInput): Partial<RunOptions> {
   const change = changeOption(input)
   if (change === undefined) return {}
   const recurs = firstGiven(input, ['scheduled', 'olderThan', 'onlyIf', 'ifCondition', 'ifAnnotation']) !== undefined
-  return input.options.resume ? { change } : { change, isAppliedOnce: !recurs }
+  return input.options.resume && !input.options.file ? { change } : { change, isAppliedOnce: !recurs }
 }
 
 function roomOptionsOf(input: CommandInput): Partial<RunOptions> {

@@ -14,7 +14,10 @@ import type { Choice } from '../../../../runs/choose-nodes.ts'
 import { LABEL_WIDTH, printPlan } from '../../../nodes/plan-table.ts'
 import { isText, type Terminal } from './terminal.ts'
 
-export function warnWithoutPlaceholder({ context, request: { verb, command, onlyIf = [] } }: Terminal): void {
+export function warnWithoutPlaceholder({
+  context,
+  request: { verb, command, onlyIf = [] },
+}: Pick<Terminal, 'context' | 'request'>): void {
   if (verb === 'retire' && command.some((word) => word.includes('{machine}'))) return
   for (const [what, words] of Object.entries({ 'the command': command, '--only-if': onlyIf }))
     if (words.length > 0 && !words.some(hasPlaceholder))

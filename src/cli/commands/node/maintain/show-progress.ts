@@ -3,6 +3,7 @@
 import type { NodeOperation } from '../../../../api/v1alpha1/node-operation.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import type { RunRecord } from '../../../../core/maintain/record.ts'
+import { HELD_BY_ROUND } from '../../../../core/maintain/requests.ts'
 import { operationView } from '../../../../http/operations/operation-view.ts'
 import type { Caller } from '../../../../runs/caller.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
@@ -53,7 +54,11 @@ const UNFREEZE = 'to go on, run `kobe node unfreeze` with the same --context or 
  */
 export function viewOfRun(operation: NodeOperation, record: RunRecord, { context, clock }: UserCluster): OperationView {
   const { remedy: _ofServer, ...own } = operationView(operation, clock.now())
-  return { ...withEarlierGaps(own, record), cluster: context, ...(own.phase === 'Frozen' && { remedy: UNFREEZE }) }
+  return {
+    ...withEarlierGaps(own, record),
+    cluster: context,
+    ...(own.phase === 'Frozen' && !own.message?.includes(HELD_BY_ROUND) && { remedy: UNFREEZE }),
+  }
 }
 
 export const followerOf =

@@ -3,6 +3,7 @@
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
 import type { RunError } from '../../../../core/maintain/maintain-request.ts'
+import { fixInRound } from '../../../../core/maintain/requests.ts'
 import { interruptCode } from '../../../interrupt.ts'
 import { EXIT, UserError } from '../../../user-error.ts'
 import { type TypedRequest, wordsOf } from './request.ts'
@@ -19,6 +20,7 @@ const asOptionValue = (words: readonly string[]): string =>
  * the line repeats them. The run remembers its other options.
  */
 function retryLine(request: TypedRequest, retries: readonly string[]): string {
+  if (request.file) return lineWith(request, { resume: true }, retries)
   const words = [
     ...request.clusterOptions,
     ...wordsOf([['change', request.options.change]]),
@@ -35,16 +37,27 @@ function retryLine(request: TypedRequest, retries: readonly string[]): string {
 /** The options that decide about single nodes or files once, so that the next command line must not repeat them. */
 const SPENT: readonly string[] = ['retry', 'retryChanged', 'assumeDone', 'report']
 
-/** Returns the user's command line with `--skip` for these nodes. */
+/** Returns the user's command line with more options. The options of a file stay in the file, so that its gate holds for that line too. */
+function lineWith(
+  request: TypedRequest,
+  more: TypedRequest['given'],
+  added: readonly string[] = [],
+  spent = SPENT,
+): string {
+  const { options, rest } = request.file?.flags ?? { options: request.given, rest: request.command }
+  const words = wordsOf(Object.entries({ ...options, ...more }).filter(([name]) => !spent.includes(name)))
+  const all = [...words, ...added, ...(rest.length > 0 ? ['--', ...rest] : [])]
+  return [`kobe node ${request.verb}`, ...all.map(asTyped)].join(' ')
+}
+
 function skipLine(request: TypedRequest, nodes: readonly string[], resumes: boolean): string {
-  const { verb, given, command } = request
-  const options = {
-    ...given,
-    ...(resumes && !given.scheduled && { resume: true }),
-    skip: [...(request.options.skip ?? []), ...nodes],
-  }
-  const words = wordsOf(Object.entries(options).filter(([name]) => !(resumes && SPENT.includes(name))))
-  return [`kobe node ${verb}`, ...[...words, ...(command.length > 0 ? ['--', ...command] : [])].map(asTyped)].join(' ')
+  const skip = [...(request.options.skip ?? []), ...nodes]
+  return lineWith(
+    request,
+    { ...(resumes && !request.given.scheduled && { resume: true }), skip },
+    [],
+    resumes ? SPENT : [],
+  )
 }
 
 const EXIT_CODES = {
@@ -56,17 +69,19 @@ const EXIT_CODES = {
   Failed: EXIT.operationFailed,
 } as const
 
-/** `signal` is the one that has interrupted the run, if any has. */
+/** `signal` is the one that has interrupted the run, if any has. `cluster` is set if the run is one of several in a round. */
 export function userErrorOfRun(
   { kind, message, advice }: RunError,
   request: TypedRequest,
   signal: AbortSignal,
+  cluster?: string,
 ): UserError {
   const { why, fix, isUnfinished, retries, skip } = advice
   const without = skip?.nodes.length ? skipLine(request, skip.nodes, skip.resumes) : undefined
-  return new UserError(message, {
+  const own = without ? `${fix}; the following line goes on without the nodes that are in the way` : fix
+  return new UserError(cluster === undefined ? message : `${cluster}: ${message}`, {
     why,
-    fix: without ? `${fix}; the following line goes on without the nodes that are in the way` : fix,
+    fix: cluster === undefined ? own : fixInRound(own, cluster),
     run: retries ? retryLine(request, retries) : without,
     code: isUnfinished ? 'UnfinishedRun' : undefined,
     exitCode: kind === 'Interrupted' ? interruptCode(signal) : EXIT_CODES[kind],

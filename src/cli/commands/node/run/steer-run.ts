@@ -94,10 +94,14 @@ function unacknowledged({ life }: RunState, ...advice: string[]): UserError {
   })
 }
 
-export const freezeRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
+export const freezeRun = (
+  context: CommandContext,
+  input: CommandInput,
+  ofFile?: Pick<RunRequest, 'id' | 'change'>,
+): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const { output } = context
-    const freeze = await newRequest(context, cluster, reasonOption(input))
+    const freeze = { ...(await newRequest(context, cluster, reasonOption(input))), ...ofFile }
     await updateLease(cluster.client, (holder, requests) => ({
       holder,
       requests: { ...requests, freezes: withFreeze(requests.freezes, freeze) },
@@ -120,26 +124,32 @@ export const freezeRun = (context: CommandContext, input: CommandInput): Promise
     })
   })
 
-export const unfreezeRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>
+const describeUnknown = (id: string | undefined, lifted: readonly RunRequest[]): string =>
+  id !== undefined && lifted.length === 0 ? `there is no freeze ${id}, and ` : ''
+
+/** With `change`, it lifts only what `freeze --file` has set, and other freezes, such as an approval, stay without an error. */
+export const unfreezeRun = (context: CommandContext, input: CommandInput, change?: string): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const id = stringOption(input, 'id')
     const asked = { user: await askUser(cluster, context.signal), id, all: input.options.all }
+    const isMeant = (freeze: RunRequest): boolean => change === undefined || freeze.change === change
     let lifted: readonly RunRequest[] = []
     let holding: readonly RunRequest[] = []
     await updateLease(cluster.client, (holder, requests) => {
-      lifted = freezesToLift(requests.freezes, asked)
+      lifted = freezesToLift(requests.freezes.filter(isMeant), asked)
       holding = requests.freezes.filter((freeze) => !lifted.includes(freeze))
       return lifted.length === 0 ? undefined : { holder, requests: { ...requests, freezes: holding } }
     })
     const lines = lifted.map((freeze) => `lifted: ${describeFreeze(freeze)}`)
-    const unknown = id !== undefined && lifted.length === 0 ? `there is no freeze ${id}, and ` : ''
-    if (holding.length > 0)
-      throw new UserError(`${unknown}runs are still frozen in ${cluster.context}`, {
+    if (holding.some(isMeant))
+      throw new UserError(`${describeUnknown(id, lifted)}runs are still frozen in ${cluster.context}`, {
         why: [...lines, ...holding.map((freeze) => `holds: ${describeFreeze(freeze)}`)].join('; '),
         fix: `ask whoever froze it; lift one freeze with \`${lineFor(input, 'unfreeze', '--id', 'ID')}\`, or add --all to lift every freeze`,
       })
-    await context.output.result({ context: cluster.context, lifted }, () => {
-      for (const line of [...lines, `Runs are not frozen in ${cluster.context}.`]) context.output.line(line)
+    await context.output.result({ context: cluster.context, lifted, ...(change && { holding }) }, () => {
+      const state = holding.map((freeze) => `This still holds: ${describeFreeze(freeze)}`)
+      for (const line of [...lines, ...(state.length > 0 ? state : [`Runs are not frozen in ${cluster.context}.`])])
+        context.output.line(line)
     })
   })
 

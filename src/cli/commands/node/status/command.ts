@@ -28,6 +28,7 @@ export const nodeStatusCommand = defineCommand({
     ['kobe node status prod-1', 'the latest operation of a cluster, node by node'],
     ['kobe node status prod-1 --follow', 'follow it until it ends'],
     ['kobe node status --context prod', 'the run of `kobe node maintain`, and when each node was patched'],
+    ['kobe node status --file os-updates.yaml', 'how far a change has come in each cluster'],
     [
       'kobe node status --context prod --change os-updates --older-than 35d --fail-on-overdue',
       'fail if a node is overdue',
@@ -61,6 +62,7 @@ export const nodeStatusCommand = defineCommand({
   ],
   async run(context, input) {
     const isRun = targetsRun(input, ['fleet', 'follow', 'timeout', 'exitOnFreeze'])
+    if (input.options.file) return await (await import('../run/every-cluster.ts')).statusOfFile(context, input)
     const change = changeOption(input)
     const ofChange = firstGiven(input, ['olderThan', 'failOnOverdue', 'group', 'node', 'zone', 'label'])
     if (ofChange && change === undefined) throw usageError(`${flagOf(ofChange)} needs --change`, 'add that option')

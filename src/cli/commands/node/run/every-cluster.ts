@@ -1,0 +1,143 @@
+/** Implements `--file` of `kobe node status`, `history`, `freeze`, `unfreeze` and `cancel`, which then act on all clusters of the file. */
+
+import { errorMessage } from '../../../../base/error-message.ts'
+import { plural } from '../../../../base/plural.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import { latestRound } from '../../../../core/maintain/rounds/round-mark.ts'
+import { clientsWith } from '../../../../operator/connect-cluster.ts'
+import { randomHex } from '../../../../operator/random-hex.ts'
+import { askUser } from '../../../../runs/require-rights.ts'
+import { updateMark } from '../../../../runs/rounds/mark-store.ts'
+import { roundOf } from '../../../../runs/rounds/round.ts'
+import { rowsOf, sightCluster } from '../../../../runs/rounds/round-status.ts'
+import { type CommandContext, type CommandInput, stringOption } from '../../../define-command.ts'
+import { connectUserCluster } from '../../../host/user-cluster.ts'
+import { EXIT, UserError } from '../../../user-error.ts'
+import { changeOption, clusterChoice } from '../kubeconfig-options.ts'
+import { type ChangeFile, readChangeFile } from '../maintain/change-file.ts'
+import { parseRequest } from '../maintain/request.ts'
+import { printRows } from '../maintain/show-round.ts'
+import { showChange } from './change-status.ts'
+import { contextFor } from './cluster-output.ts'
+import { showHistory } from './run-history.ts'
+import { cancelRun, freezeRun, inCluster, unfreezeRun } from './steer-run.ts'
+
+const inContext = (input: CommandInput, context: string): CommandInput => ({
+  ...input,
+  options: { ...input.options, context },
+})
+
+const contextsIn = ({ waves = [], input }: ChangeFile): string[] =>
+  waves.flatMap(({ contexts }) => contexts).filter((name) => name === (input.options.context ?? name))
+
+type Act = (context: CommandContext, input: CommandInput, change: string) => Promise<unknown>
+
+/** Acts on all clusters at once, so that one which does not answer keeps no other from being frozen. */
+async function onEveryCluster(context: CommandContext, flags: CommandInput, act: Act): Promise<undefined> {
+  const file = await readChangeFile(context, flags)
+  const change = file.parse(() => changeOption(file.input)) ?? ''
+  // The file's other options are those of a run. Its reason, for one, is not that of a freeze.
+  const { kubeconfig, context: named } = file.input.options
+  const input = {
+    ...flags,
+    options: { ...flags.options, ...(kubeconfig && { kubeconfig }), ...(named && { context: named }) },
+  }
+  if (file.waves === undefined) return await act(context, input, change).then(() => undefined)
+  const clusters: Record<string, object> = {}
+  const failures: UserError[] = []
+  async function actOn(name: string): Promise<void> {
+    const own = contextFor(context, name, (value) => Object.assign(clusters, { [name]: value }))
+    await act(own, inContext(input, name), change).catch((error: unknown) => {
+      if (!(error instanceof UserError)) throw error
+      const why = [error.message, error.why ?? []].flat().join(': ')
+      failures.push(new UserError(`${name}: ${why}`, { fix: error.fix, exitCode: error.exitCode }))
+      Object.assign(clusters, { [name]: { error: why } })
+    })
+  }
+  await Promise.all(contextsIn(file).map(actOn))
+  await context.output.result(
+    { change, clusters: contextsIn(file).map((name) => ({ context: name, ...clusters[name] })) },
+    () => undefined,
+  )
+  const [first] = failures
+  if (first === undefined) return undefined
+  throw new UserError(`the command has failed in ${plural(failures.length, 'cluster')}`, {
+    why: failures.map(errorMessage).join('; '),
+    fix: first.fix,
+    exitCode: first.exitCode,
+  })
+}
+
+export function freezeFile(context: CommandContext, flags: CommandInput): Promise<undefined> {
+  // One ID in all clusters lets `unfreeze --file --id` lift this freeze everywhere.
+  const id = randomHex(8)
+  return onEveryCluster(context, flags, (own, input, change) =>
+    freezeRun(own, input, { id, change: change.toLowerCase() }),
+  )
+}
+
+export const unfreezeFile = (context: CommandContext, flags: CommandInput): Promise<undefined> =>
+  onEveryCluster(context, flags, (own, input, change) => unfreezeRun(own, input, change.toLowerCase()))
+
+export const historyOfFile = (context: CommandContext, flags: CommandInput): Promise<undefined> =>
+  onEveryCluster(context, flags, (own, input, change) =>
+    showHistory(own, { ...input, options: { ...input.options, change } }),
+  )
+
+/** A round that waits holds no lock, so it is told through the marks, which it reads before it starts any run. */
+export const cancelFile = (context: CommandContext, flags: CommandInput): Promise<undefined> =>
+  onEveryCluster(context, flags, async (own, input, change) => {
+    await inCluster(own, input, async (cluster) => {
+      const cancel = { id: randomHex(8), requestedBy: await askUser(cluster, own.signal) }
+      await updateMark(cluster.client, change, (mark) => (mark && !mark.ended ? { ...mark, cancel } : undefined))
+    })
+    await cancelRun(own, input).catch(async (error: unknown) => {
+      if (!(error instanceof UserError) || error.exitCode !== EXIT.notFound) throw error
+      await own.output.result({ ended: true }, () =>
+        own.output.line('No run is working. A round that is waiting starts no further one.'),
+      )
+    })
+  })
+
+export async function statusOfFile(context: CommandContext, flags: CommandInput): Promise<undefined> {
+  const { output } = context
+  const file = await readChangeFile(context, flags)
+  const { input, waves } = file
+  const request = file.parse(() => parseRequest({ ...input, options: { ...input.options, dryRun: true } }))
+  const change = stringOption(input, 'change') ?? ''
+  if (waves === undefined) return await showChange(context, input, change)
+  const sightings = await Promise.all(
+    contextsIn(file).map(async (name) => {
+      const cluster = connectUserCluster(context, clusterChoice(context, inContext(input, name)))
+      return await sightCluster(name, { ...cluster, clientAt: clientsWith(cluster.credentials) }, request).finally(
+        cluster.client.close,
+      )
+    }),
+  )
+  context.signal.throwIfAborted()
+  const latest = latestRound(sightings.flatMap(({ reading }) => reading?.mark ?? []))
+  const rows = rowsOf(waves, sightings, roundOf(request, {}, latest ?? { number: 0, edition: 0 }))
+  await output.result({ change, round: latest?.number, ended: latest?.ended, clusters: rows }, () => {
+    const state = { Finished: 'has ended', Aborted: 'was given up', Open: 'is unfinished' }[latest?.ended ?? 'Open']
+    output.line(latest ? `Round ${latest.number} of ${change} ${state}.` : `No round of ${change} has begun.`)
+    printRows(context, rows)
+  })
+  const silent = rows.filter(({ state }) => state === 'Unreachable').map((row) => row.context)
+  if (silent.length > 0)
+    throw new UserError(`cannot read ${silent.join(', ')}`, {
+      fix: `check the connection with \`kubectl --context ${silent[0]} get nodes\``,
+      exitCode: EXIT.unavailable,
+    })
+  const overdue = rows.flatMap((row) => {
+    const names = row.nodes.flatMap(({ name, state }) =>
+      state === 'Overdue' || (state === 'Excused' && row.state === 'Failed') ? name : [],
+    )
+    return names.length > 0 || row.nodes.length === 0 ? `${row.context}: ${someOf(names) || 'no node is selected'}` : []
+  })
+  if (flags.options.failOnOverdue && overdue.length > 0)
+    throw new UserError(`nodes lack ${change}`, {
+      why: overdue.join('; '),
+      fix: `\`kobe node status --context CONTEXT --change ${change}\` says why`,
+      exitCode: EXIT.faulty,
+    })
+}

@@ -1,0 +1,238 @@
+/** Executes the plans of a round: it starts the clusters' runs, holds them, and stops them. */
+
+import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
+import { RunError } from '../../core/maintain/maintain-request.ts'
+import { changeOf } from '../../core/maintain/record.ts'
+import {
+  holdOf,
+  planRound,
+  type RoundObserved,
+  type RoundPlan,
+  type Start,
+  type Wait,
+} from '../../core/maintain/rounds/plan-round.ts'
+import { failureOfRun, isFinishedIn, markOfRound, type Round } from '../../core/maintain/rounds/round-mark.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import type { Caller } from '../caller.ts'
+import { type Outcome, performRun } from '../run.ts'
+import { type ClusterWatch, TICK_MS } from './cluster-watch.ts'
+import { isOver, updateMark } from './mark-store.ts'
+import type { RoundCaller, RoundRequest } from './round-caller.ts'
+import { Seat } from './seat.ts'
+
+export const requestIn = (
+  request: MaintainRequest,
+  round: Round,
+  { needsProof, choosesNodes }: Omit<Start, 'context'>,
+): MaintainRequest => ({
+  ...request,
+  options: { ...request.options, round: round.number, edition: round.edition, needsProof },
+  inRound: { round, choosesNodes },
+})
+
+/** Returns the error for two contexts of one cluster, whose nodes would get the change as those of the earlier wave. */
+export function sameClusterError(watches: readonly ClusterWatch[]): RunError | undefined {
+  const same = [...Map.groupBy(watches, ({ id }) => id)].find(([id, all]) => id !== undefined && all.length > 1)?.[1]
+  const contexts = same?.map(({ context }) => context).join(' and ')
+  return (
+    same &&
+    new RunError('Invalid', `the contexts ${contexts} lead to the same cluster`, {
+      fix: 'remove one of them from the file',
+    })
+  )
+}
+
+export interface RoundEnd {
+  readonly isDone: boolean
+  readonly error: RunError | undefined
+  readonly failedIn: string | undefined
+  /** What the round was waiting for when its time ended. */
+  readonly wait: Wait | undefined
+  /** How many nodes this process has finished. */
+  readonly finished: number
+}
+
+interface DriverOptions extends RoundRequest {
+  readonly round: Round
+  readonly caller: RoundCaller
+  readonly clock: Clock
+  readonly until: number | undefined
+}
+
+export class RoundDriver {
+  #options: DriverOptions
+  readonly #seats: readonly Seat[]
+  readonly #stopping = new AbortController()
+  #wake = new AbortController()
+  #failedIn: string | undefined
+  #finished = 0
+  /** The last wait that the user was told of. */
+  #told: string | undefined
+  /** Set if a callback has thrown. It is thrown again once the other runs have ended. */
+  #crash: { readonly error: unknown } | undefined
+
+  constructor(options: DriverOptions, watches: readonly ClusterWatch[], isDue: (context: string) => boolean) {
+    this.#options = options
+    this.#seats = watches.map((watch) => new Seat(watch, options.round, isDue(watch.context)))
+  }
+
+  readonly wake = (): void => this.#wake.abort()
+
+  readonly crash = (error: unknown): void => {
+    this.#crash ??= { error }
+    this.#stop(new RunError('Failed', 'Kobe has failed', {}))
+  }
+
+  async drive(): Promise<RoundEnd> {
+    const { caller, clock } = this.#options
+    let plan: RoundPlan = {}
+    while (!caller.cancel.aborted && !this.#stopping.signal.aborted) {
+      this.#wake = new AbortController()
+      plan = this.#plan()
+      if (!(await this.#step(plan))) break
+      await clock.after(TICK_MS / 5, AbortSignal.any([this.#wake.signal, caller.cancel]))
+    }
+    await Promise.all(this.#seats.map(({ running }) => running))
+    if (this.#crash) throw this.#crash.error
+    const interrupted =
+      caller.cancel.aborted &&
+      !plan.isDone &&
+      new RunError('Interrupted', 'the round was interrupted', { fix: 'repeat your command line', isUnfinished: true })
+    const error = this.#stopping.signal.reason ?? (interrupted || undefined)
+    return { isDone: plan.isDone === true, error, failedIn: this.#failedIn, wait: plan.wait, finished: this.#finished }
+  }
+
+  /** Executes a plan, and returns false if this process has no more to do. */
+  async #step(plan: RoundPlan): Promise<boolean> {
+    const { clock, until = Number.POSITIVE_INFINITY } = this.#options
+    const { stop, isDone, pass, wait } = plan
+    const isInTime = clock.now() < until
+    const isBusy = this.#seats.some(({ running }) => running !== undefined)
+    if (stop) this.#stop(stop)
+    if (stop || isDone || (!isInTime && !isBusy && !pass)) return false
+    if (wait) this.#tell(wait)
+    await this.#execute(plan, isInTime)
+    return true
+  }
+
+  #tell({ kind, message }: Wait): void {
+    if (kind === 'Work' || kind === 'Check' || message === this.#told) return
+    this.#told = message
+    this.#options.caller.say('Info', `Waiting: ${message}.`)
+  }
+
+  #stop(error: RunError, context?: string): void {
+    if (!this.#stopping.signal.aborted) this.#failedIn = context
+    this.#stopping.abort(error)
+    this.wake()
+  }
+
+  #observe(): RoundObserved {
+    return { ...this.#options, clusters: this.#seats.map((seat) => seat.observe()) }
+  }
+
+  #plan(): RoundPlan {
+    const observed = this.#observe()
+    const [stop] = this.#seats.flatMap((seat) => seat.ousting() ?? [])
+    const same = sameClusterError(this.#seats.map(({ watch }) => watch))
+    const error = stop ?? same
+    return error ? { stop: error } : planRound(observed)
+  }
+
+  async #execute({ start = [], pass = [] }: RoundPlan, mayStart: boolean): Promise<void> {
+    for (const seat of this.#seats) {
+      const own = start.find(({ context }) => context === seat.watch.context)
+      if (own && mayStart)
+        seat.running = this.#run(seat, own)
+          .catch(this.crash)
+          .finally(() => this.#ended(seat))
+    }
+    await Promise.all(this.#seats.filter(({ watch }) => pass.includes(watch.context)).map((seat) => this.#pass(seat)))
+  }
+
+  #ended(seat: Seat): void {
+    seat.running = undefined
+    this.wake()
+  }
+
+  async #pass({ watch }: Seat): Promise<void> {
+    const { round, request, caller } = this.#options
+    const { client, clock } = watch.cluster
+    await updateMark(client, changeOf(request.options), (mark) =>
+      isOver(mark, round) ? undefined : { ...markOfRound(mark, round, clock.now()), isFinished: true },
+    ).then(this.wake, (error: unknown) => {
+      if (!isKubeError(error)) throw error
+      caller.say('Warning', `warning: cannot mark ${watch.context} as finished; trying again: ${error.message}`)
+    })
+    await watch.refresh()
+  }
+
+  #callerFor(seat: Seat, caller: Caller): Caller {
+    return {
+      ...caller,
+      cancel: AbortSignal.any([caller.cancel, this.#stopping.signal]),
+      // The round calls the heartbeat, because one cluster's success says nothing about the others.
+      receivers: caller.receivers.filter(({ isHeartbeat }) => !isHeartbeat),
+      hold: () => holdOf(this.#observe(), seat.watch.context),
+      confirm: async () => undefined,
+      follow(...call) {
+        const follower = caller.follow(...call)
+        let hasBegun = false
+        const operation: typeof follower.operation = (status, record) => {
+          // A resumed record still has the failure of the last part, until the new operation has replaced it.
+          hasBegun ||= record.operation?.finishedAt === undefined
+          seat.ownFailure = hasBegun ? failureOfRun(record) : undefined
+          follower.operation(status, record)
+        }
+        return { ...follower, operation }
+      },
+    }
+  }
+
+  async #perform(seat: Seat, start: Start): Promise<Outcome> {
+    const { request, round, caller } = this.#options
+    const connection = await caller.connect(start.context)
+    try {
+      // A second run is only for the proof, and must not repeat the user's decisions about single nodes.
+      const asked: MaintainRequest =
+        seat.runs === 0 ? request : { ...request, mode: 'start', retry: [], assumeDone: [] }
+      const outcome = await performRun(
+        requestIn({ ...asked, clusterOptions: connection.clusterOptions }, round, start),
+        connection.cluster,
+        this.#callerFor(seat, connection.caller),
+      )
+      await connection.report(outcome)
+      return outcome
+    } catch (error) {
+      if (error === this.#stopping.signal.reason || error === caller.cancel.reason) return {}
+      if (!isKubeError(error)) throw error
+      const fix = 'check the connection; then repeat your command line'
+      this.#stop(
+        new RunError('Lost', `${start.context} does not answer`, { why: error.message, fix, isUnfinished: true }),
+      )
+      return {}
+    } finally {
+      connection.close()
+    }
+  }
+
+  async #run(seat: Seat, start: Start): Promise<void> {
+    const { watch } = seat
+    const { error, ending } = await this.#perform(seat, start)
+    this.#finished += ending?.finished ?? 0
+    await Promise.race([watch.refresh(), this.#options.clock.after(MAX_REFRESH_MS, this.#stopping.signal)])
+    seat.ownFailure = undefined
+    // Another process or a freeze has come between the plan and the lock, and the next plan waits for that.
+    if (error?.advice.waitsFor === 'WorkingRun' || error?.advice.waitsFor === 'Freeze') return
+    seat.runs += 1
+    seat.hasSoughtProof = start.needsProof && start.choosesNodes && !!ending?.finished
+    const isFinished = isFinishedIn(watch.reading?.mark, this.#options.round)
+    if (isFinished && (error === undefined || error.kind === 'Failed' || error.kind === 'Postponed')) return
+    if (error && error.kind !== 'Postponed') this.#stop(error, start.context)
+    // Only the end of its time leaves a run unfinished without a failure, and the clusters' clocks may differ.
+    else this.#options = { ...this.#options, until: 0 }
+  }
+}
+
+const MAX_REFRESH_MS = 60_000

@@ -1,0 +1,19 @@
+/** Generated fleets. `npm run explore -- waves --seed N --seeds 1 --trace` follows one of them. */
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+import { generateCampaign } from '../../explore/waves/campaign.ts'
+import { judgeWaves, RULES } from '../../explore/waves/judge.ts'
+import { liveCampaign } from '../../explore/waves/live-campaign.ts'
+import { NODE, ROOT } from '../../support/run.ts'
+
+test.for(Array.from({ length: 12 }, (_, at) => at + 1))('the campaign of seed %i has no violation', async (seed) => {
+  const campaign = generateCampaign(seed)
+  expect(judgeWaves(campaign, await liveCampaign(campaign))).toEqual([])
+})
+
+test.for(RULES)('a planted defect trips the rule %s', async (rule) => {
+  const { stdout } = await promisify(execFile)(NODE, [join(ROOT, 'test/explore/mutants/with-defect.ts'), 'waves', rule])
+  expect(JSON.parse(stdout).seedsThatViolate[rule]).toBe(1)
+})
