@@ -22,6 +22,7 @@ spec:
     - match: { claim: groups, value: payments }
       team: payments
       pools: [shared]
+      teamLeases: [view, release]
       maxTtl: 8h
       maxConcurrentLeases: 3
 ---
@@ -37,12 +38,12 @@ spec:
       audience: [kobe]
   identity: "{repository}"
   rules:
-    # The jobs that build a tag go first.
+    # The jobs that build a tag go first. They are a team of their own, because no priority overrides a team's limit.
     - match:
         claims:
           repository: &payments [my-org/cart, my-org/fraud, my-org/invoices, my-org/ledger, my-org/refunds, my-org/shop]
           ref_type: [tag]
-      team: payments
+      team: payments-release
       priority: 100
       pools: [shared]
       maxTtl: 2h

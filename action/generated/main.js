@@ -2358,6 +2358,10 @@ const ROUTES = {
 		method: "GET",
 		path: "/v1/pools/{name}/usage"
 	},
+	getPoolHours: {
+		method: "GET",
+		path: "/v1/pools/{name}/hours"
+	},
 	planPool: {
 		method: "GET",
 		path: "/v1/pools/{name}/plan"

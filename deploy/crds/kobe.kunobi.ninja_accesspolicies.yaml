@@ -289,6 +289,16 @@ spec:
                             - release
                             - inspect
                           description: One verb.
+                      teamLeases:
+                        description: "The permissions `view` and `release` of `leases`, but only on the leases of the requester's own `team`. `release` also needs `view`. Default: none."
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - view
+                            - release
+                          description: One verb.
                       upgrades:
                         description: "The `kobe pool` commands that the requester may run on `pools`. Default: none."
                         x-kubernetes-list-type: atomic

@@ -112,12 +112,12 @@ spec:
                   description: "Capture events, resources and logs when the lease ends. Default: the pool's setting."
                   type: boolean
                 idleTimeout:
-                  description: Release the lease after this long without requests, open streams (such as watches) or heartbeats. Values below `4s` count as `4s`.
+                  description: "Release the lease after this long without requests, open streams (such as watches) or heartbeats. Values below `4s` count as `4s`. Default: the idle timeout of the pool."
                   pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
                 awaited:
-                  description: "Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. A request of the HTTP API also ends if its cluster is not collected within a minute. Default: false."
+                  description: Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. A request of the HTTP API also ends if its cluster is not collected within a minute. Kobe sets it to false when that client stops waiting, and the cluster must then be collected within ten minutes.
                   type: boolean
                 alias:
                   description: An alias, unique among the requester's active leases.
@@ -219,6 +219,11 @@ spec:
                   default: Pending
                 clusterName:
                   description: Name of the ClusterInstance.
+                  type: string
+                idleTimeout:
+                  description: The idle timeout that its pool had when the lease was bound, if the lease asks for none.
+                  pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
+                  maxLength: 64
                   type: string
                 url:
                   description: The URL of the cluster's Ingresses while the lease is Bound, if the pool provides one.
@@ -349,7 +354,7 @@ spec:
                   format: date-time
                   type: string
                 lastHeartbeat:
-                  description: Time of the last heartbeat. With `idleTimeout`, using the cluster also counts as a heartbeat, and with `awaited`, waiting for it does.
+                  description: Time of the last use, which may be stored up to five minutes late. Being bound and a heartbeat count as use, and with `awaited`, waiting does.
                   format: date-time
                   type: string
                 job:

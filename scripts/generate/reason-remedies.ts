@@ -98,6 +98,8 @@ export const POOL_REMEDIES: Partial<Record<keyof typeof Reason, string>> = {
   NotObserved:
     "If kubectl shows this for a pool, apply the pool to the operator's namespace, `kobe-system` by default.",
   CrdOutdated: '[Upgrade the CRDs](pools.md#outdated-crds).',
+  UsageRecordDamaged:
+    'To get the hours back, restore the ConfigMap `kobe-usage-UID` from a backup. UID is that of the pool.',
   UpgradeFailed: '[Undo](pool-upgrades.md#undo) the upgrade, or correct the template.',
   TemplateFailed: 'Correct the template of the new pool.',
   Pinned: 'The pool ignores its manifest because of `kobe pool undo`. Revert or correct that manifest.',
@@ -119,7 +121,8 @@ export const POOL_REMEDIES: Partial<Record<keyof typeof Reason, string>> = {
   FloorNeverSatisfied:
     'Lower [`minReadyDuringUpgrade`](pool-upgrades.md#pace) or allow more extra members, so that Kobe can replace outdated ones.',
   UpgradePaused: 'Run `kobe pool resume`, or raise `upgradePolicy.maxRecycling`.',
-  CreatesLimited: 'Raise `maxConcurrentCreates` to [the value that Kobe suggests](../guides/size-a-pool.md).',
+  CreatesLimited:
+    'Raise `maxConcurrentCreates` to [the value that Kobe suggests](../guides/size-a-pool.md). If members have failed, look for a quota at your provider.',
   SnapshotNoRoom: 'Raise `maxClusters` by one, because Kobe needs an extra member to make a snapshot.',
   SnapshotSlower: 'Set `snapshot.enabled` to false.',
   SpecIgnored:

@@ -37,6 +37,7 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
   'e2e/runner': ['{scripts/tests,.ci,.github/workflows}/**', '{scripts/record-times,vitest.config}.ts'],
   'e2e/{page,access/login/page}': ['src/{page,wording,http/{page,overview}}/**'],
   'e2e/pools/teams': ['src/{core,controllers}/lease/{queue,team}*', 'src/core/access/**'],
+  'e2e/pools/failing-provider': ['src/core/{usage/**,pool/{creation-limit,failures,fallback}.ts}'],
   'e2e/{pools/sizing,nodes/{windows,rotation/freezes}}': ['src/core/{usage,weekly}/**', 'src/core/pool/schedule.ts'],
   'e2e/nodes/{hooks,notifications,pagerduty,kubeadm-check}': ['src/{core,controllers}/{node-jobs,notifications}/**'],
   'e2e/{alerts,argo-cd,docs/prometheus-checks}': ['deploy/{argo-cd,chart/monitoring}/**', 'examples/checks/**'],

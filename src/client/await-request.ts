@@ -42,12 +42,13 @@ const hasEndedForSilence = (error: unknown, awayMs: number): boolean =>
 
 /**
  * Leaves a request in the queue after its client has stopped waiting on purpose. Returns the wait's `timeout` error,
- * with other advice if Kobe could not be told.
+ * with advice that says how long the request stays.
  */
 export async function leaveInQueue(api: KobeApi, id: string, timeout: KobeError): Promise<KobeError> {
   try {
     await api.call('stopWaiting', { params: { id } }, LATE_RELEASE_OPTIONS)
-    return timeout
+    const fix = `it stays in the queue: \`kobe wait lease ${id}\` resumes waiting, and \`kobe release ${id}\` cancels it. Kobe takes its cluster back if nobody fetches that within ten minutes`
+    return new KobeError('timeout', timeout.message, { ...timeout, fix, cause: timeout })
   } catch (error) {
     if (!(error instanceof KobeError)) throw error
     // A server of 0.8.0 lacks the route, and never ends a request for silence.

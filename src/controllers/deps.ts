@@ -18,6 +18,7 @@ import type { DiagnosticsStore } from './lease/diagnostics/store.ts'
 import type { LeaseActivity } from './lease/lease-activity.ts'
 import type { OperatorMetrics } from './metrics.ts'
 import type { Timelines } from './node-operation/timelines.ts'
+import type { Forecasts } from './pool/forecasts.ts'
 import type { SpecInputs } from './pool/spec-inputs.ts'
 import type { UsageLog } from './pool/usage-log.ts'
 
@@ -37,6 +38,7 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly probes: Map<string, LastProbe>
   readonly activity: LeaseActivity
   readonly usage: UsageLog
+  readonly forecasts: Forecasts
   readonly departures: Departures
   /** The backends that create clusters, by type. */
   readonly backends: ReadonlyMap<string, Backend>

@@ -17,7 +17,8 @@ import type { LeaseObserved } from '../core/lease/observed.ts'
 import type { ClusterInsight } from '../core/nodes/state/cluster-insight.ts'
 import type { PoolObserved } from '../core/pool/observed.ts'
 import type { Timeline } from '../core/timeline/timeline.ts'
-import type { UsageRecord } from '../core/usage/record.ts'
+import type { FullRecord } from '../core/usage/history.ts'
+import type { Learn } from '../core/usage/pool-forecast.ts'
 import type { Informer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
@@ -154,7 +155,8 @@ export interface HttpDeps {
   /** Returns the state that a reconcile of the lease would observe now, or undefined if the lease is not in the cache. */
   observeLease(name: string): Promise<LeaseObserved | undefined>
   /** Returns the leases and members that the pool had in the last day. @throws KubeError if the record cannot be read. */
-  readUsage(pool: ClusterPool): Promise<UsageRecord>
+  readUsage(pool: ClusterPool): Promise<FullRecord>
+  learnerOf(pool: ClusterPool): Learn
   /** Returns the recorded timeline of an operation, or undefined if there is none. @throws KubeError if it cannot be read. */
   readTimeline(operation: NodeOperation): Promise<Timeline | undefined>
   /** Read-only queries about managed clusters. */

@@ -44,6 +44,7 @@ export async function describeApi(version: string): Promise<object> {
     examine: unused,
     readTimeline: unused,
     readUsage: unused,
+    learnerOf: unused,
     tryKubeconfig: unused,
     insight: { plan: unused, validateSettings: unused, checkRotation: unused, nodes: unused },
     createSyntaxCheck: unused,

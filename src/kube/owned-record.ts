@@ -1,7 +1,7 @@
 /**
  * Stores the history of one object, such as an operation's timeline, as compressed JSON in a ConfigMap that is deleted
  * with the object. Unlike a status field, such a record needs no newer CRD, triggers no reconcile and is in no cache.
- * It is only for reports, so no decision may depend on it.
+ * It may be lost at any time, so nothing may depend on it but a report or a forecast.
  */
 
 import { gunzipSync, gzipSync } from 'node:zlib'
@@ -30,7 +30,8 @@ const configMapOf = ({ topic, owner: { metadata } }: RecordRef): { name: string;
   namespace: metadata.namespace ?? '',
 })
 
-const decode = <T>(stored: ConfigMap | undefined): T | undefined => unpackJson<T>(stored?.binaryData?.[KEY])
+const decode = <T>(stored: ConfigMap | undefined): T | null | undefined =>
+  stored && (unpackJson<T>(stored.binaryData?.[KEY]) ?? null)
 
 export const packJson = (value: unknown): string => gzipSync(JSON.stringify(value)).toString('base64')
 
@@ -45,10 +46,10 @@ export function unpackJson<T>(packed: string | undefined): T | undefined {
 }
 
 /**
- * Returns the stored record, or undefined if it is missing or corrupt.
+ * Returns the stored record, undefined if it is missing, or null if it is corrupt.
  * @throws KubeError if the ConfigMap cannot be read.
  */
-export const readRecord = async <T>(client: KubeClient, ref: RecordRef): Promise<T | undefined> =>
+export const readRecord = async <T>(client: KubeClient, ref: RecordRef): Promise<T | null | undefined> =>
   decode<T>(await getIfPresent(client, CONFIG_MAPS, configMapOf(ref)))
 
 /**
@@ -58,7 +59,7 @@ export const readRecord = async <T>(client: KubeClient, ref: RecordRef): Promise
 export async function updateRecord<T>(
   client: KubeClient,
   ref: RecordRef,
-  next: (stored: T | undefined) => T,
+  next: (stored: T | null | undefined) => T,
 ): Promise<void> {
   const stored = await getIfPresent(client, CONFIG_MAPS, configMapOf(ref))
   const packed = packJson(next(decode<T>(stored)))

@@ -26,6 +26,7 @@ import { createOperationController } from '../controllers/node-operation/control
 import { Timelines } from '../controllers/node-operation/timelines.ts'
 import { createNotificationController } from '../controllers/notifications/controller.ts'
 import { createPoolController } from '../controllers/pool/controller.ts'
+import { Forecasts } from '../controllers/pool/forecasts.ts'
 import { createSpecInputs } from '../controllers/pool/spec-inputs.ts'
 import { UsageLog } from '../controllers/pool/usage-log.ts'
 import { createRotationController } from '../controllers/rotation/controller.ts'
@@ -95,6 +96,8 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     clock,
     log,
   })
+  const ofPools = { client, caches, clock, log, recorder, backends: byType(backends) }
+  const usage = new UsageLog(ofPools)
   const deps: ControllerDeps = omitUndefined({
     client,
     caches,
@@ -111,7 +114,8 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     probes: new Map(),
     departures: new Departures(),
     activity: followLeaseActivity(caches.leases, clock),
-    usage: new UsageLog({ client, caches, clock, log, backends: byType(backends) }),
+    usage,
+    forecasts: new Forecasts(ofPools, usage),
     backends: byType(backends),
     providers: byType(providers),
     providerLinks: createProviderLinks({ providers, clock, log, notify: sessions.notify }),
@@ -186,6 +190,7 @@ export async function runControllers(deps: ControllerDeps, signal: AbortSignal):
   await Promise.all([
     ...CONTROLLERS.map((create) => create(deps).run(signal)),
     deps.usage.keepSaving(deps.client, signal),
+    deps.forecasts.keepRenewing(signal),
   ])
   stopMeter()
   deps.providerLinks.close()

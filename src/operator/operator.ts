@@ -283,6 +283,7 @@ async function serve(
       observeEdit: (pool, configs) => observeApplied(deps, SEES_ALL, pool, appliedTemplate(deps, pool, configs)),
       createSyntaxCheck,
       readUsage: (pool) => deps.usage.read(pool),
+      learnerOf: (pool) => deps.forecasts.learnerOf(pool),
       readTimeline: (operation) => deps.timelines.read(operation),
       ownAttention: options.ownAttention,
       observeLease: (name) => inspectLease(deps, { namespace, name }),

@@ -38,8 +38,30 @@ export function usageFigures(usage: PoolUsage): (readonly [name: string, value: 
     ['Timed out', `${timedOut}`, `${cancelled} cancelled, ${queued} still queued`],
     peak,
     idle,
+    ...wasteFigure(usage),
   ]
 }
+
+const WASTES = { Failed: 'failed', TimedOut: 'timed out', NeverLeased: 'never leased' }
+
+function wasteFigure({ waste = [] }: PoolUsage): (readonly [string, string, string])[] {
+  const members = waste.reduce((sum, one) => sum + one.members, 0)
+  const parts = waste.map(
+    ({ cause, members: count, hours }) => `${count} ${WASTES[cause]}, which took ${plural(hours, 'hour')} to create`,
+  )
+  return members === 0 ? [] : [['Thrown away', plural(members, 'member'), parts.join('; ')]]
+}
+
+/** Says what a forecast would have done for a pool that has none. */
+export function describeSaving({ withForecast, idleHours }: PoolUsage): string | undefined {
+  if (withForecast === undefined) return undefined
+  const saved = Math.round(10 * (idleHours - withForecast.idleHours)) / 10
+  const cost = `${plural(Math.abs(saved), 'idle member hour')} ${saved < 0 ? 'more' : 'fewer'}`
+  return `With a forecast and a size of at most 1, the pool would have served ${shareAtOnce(withForecast)} at once, with ${cost}.`
+}
+
+export const describeForecast = ({ size, servedAtOnce, message }: NonNullable<Answer<'getPool'>['forecast']>): string =>
+  `${size} warm, to serve ${servedAtOnce} at once: ${message}`
 
 const OTHER_CAUSES: Readonly<Record<string, string>> = {
   QuotaReached: 'maxConcurrentLeases of an AccessPolicy',
@@ -54,6 +76,7 @@ export const describeCause = ({ cause, leases, timedOut }: PoolUsage['causes'][n
   `${OTHER_CAUSES[cause] ?? cause} made ${plural(leases, 'lease')} wait${timedOut > 0 ? `, of which ${timedOut} timed out` : ''}.`
 
 const GOALS: Readonly<Record<Suggestion['goal'], string>> = {
+  LongerTimeout: 'To let members finish starting',
   ShorterQueue: 'To shorten the queue',
   ServeAtOnce: 'To serve most leases at once',
   FewerIdle: 'To keep fewer members idle',

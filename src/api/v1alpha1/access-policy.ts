@@ -195,6 +195,12 @@ const RuleSchema = object('Permissions for the matching requesters.', {
       choice(LEASE_VERBS, 'One verb.'),
     ),
   ),
+  teamLeases: optional(
+    list(
+      "The permissions `view` and `release` of `leases`, but only on the leases of the requester's own `team`. `release` also needs `view`. Default: none.",
+      choice(['view', 'release'], 'One verb.'),
+    ),
+  ),
   upgrades: optional(
     list(
       'The `kobe pool` commands that the requester may run on `pools`. Default: none.',

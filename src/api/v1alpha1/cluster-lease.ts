@@ -103,12 +103,12 @@ const LeaseSpecSchema = withRules(
     diagnostics: optional(flag("Capture events, resources and logs when the lease ends. Default: the pool's setting.")),
     idleTimeout: optional(
       duration(
-        'Release the lease after this long without requests, open streams (such as watches) or heartbeats. Values below `4s` count as `4s`.',
+        'Release the lease after this long without requests, open streams (such as watches) or heartbeats. Values below `4s` count as `4s`. Default: the idle timeout of the pool.',
       ),
     ),
     awaited: optional(
       flag(
-        'Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. A request of the HTTP API also ends if its cluster is not collected within a minute. Default: false.',
+        'Whether a client waits for this request. While the lease is Pending, it is passed over and then ends if that client is silent for a minute. A request of the HTTP API also ends if its cluster is not collected within a minute. Kobe sets it to false when that client stops waiting, and the cluster must then be collected within ten minutes.',
       ),
     ),
     alias: optional(
@@ -145,6 +145,9 @@ const LeaseStatusSchema = object('Observed state of the lease.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: defaulted(choice(LEASE_PHASES, 'Lifecycle phase of the lease.'), 'Pending'),
   clusterName: optional(text('Name of the ClusterInstance.')),
+  idleTimeout: optional(
+    duration('The idle timeout that its pool had when the lease was bound, if the lease asks for none.'),
+  ),
   url: optional(
     text("The URL of the cluster's Ingresses while the lease is Bound, if the pool provides one.", {
       pattern: '^https?://',
@@ -155,7 +158,7 @@ const LeaseStatusSchema = object('Observed state of the lease.', {
   expiresAt: optional(timestamp('When the lease ends unless it is extended.')),
   lastHeartbeat: optional(
     timestamp(
-      'Time of the last heartbeat. With `idleTimeout`, using the cluster also counts as a heartbeat, and with `awaited`, waiting for it does.',
+      'Time of the last use, which may be stored up to five minutes late. Being bound and a heartbeat count as use, and with `awaited`, waiting does.',
     ),
   ),
   job: optional(choice(JOB_RESULTS, 'The result of the command that used the cluster, as its holder reported it.')),

@@ -7,6 +7,7 @@ import { BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'
 import {
   DiagnosticsSchema,
+  ForecastSchema,
   HealthCheckSchema,
   ReadinessGatesSchema,
   ScalingSchema,
@@ -22,6 +23,8 @@ export type { ClusterTemplate, Resources } from './cluster-template.ts'
 export type { FailureBackoff } from './pool-policy.ts'
 export type {
   CreationFailure,
+  CreationLimit,
+  ForecastStatus,
   PoolStatus,
   ScheduleStatus,
   SnapshotStatus,
@@ -49,6 +52,9 @@ const PoolSpecSchema = object('Desired state of the pool.', {
       "Maximum lease duration, including extensions. If the requester's AccessPolicy allows less, that applies. Default: no limit.",
     ),
   ),
+  idleTimeout: optional(
+    duration('How long a lease that asks for no idle timeout may go unused before it is released. Default: no limit.'),
+  ),
   maxLeasedPerTeam: optional(
     count(
       'Maximum number of clusters that one team holds at a time. Further requests of that team wait in the queue. Default: no limit.',
@@ -67,6 +73,7 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   readinessGates: defaulted(ReadinessGatesSchema, []),
   scaling: optional(ScalingSchema),
   schedule: optional(ScheduleSchema),
+  forecast: optional(ForecastSchema),
   queueTimeout: optional(duration('How long a lease may wait in the queue of a fixed-size pool. Default: no limit.')),
   creatingTimeout: optional(
     duration('How long a member of a fixed-size pool may take to become Ready before it is replaced. Default: `10m`.'),
@@ -106,6 +113,12 @@ export const ClusterPoolSchema = withRules(
       rule: `self.metadata.name.size() <= ${POOL_NAME_MAX_LENGTH} && self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')`,
       message: `the name of a pool is part of the names of its members: at most ${POOL_NAME_MAX_LENGTH} lower case letters, digits and dashes, beginning and ending with a letter or digit`,
       reason: 'FieldValueInvalid',
+    },
+    {
+      rule: '!has(self.spec) || !has(self.spec.forecast) || has(self.spec.maxClusters) || has(self.spec.scaling)',
+      message: 'a forecast needs spec.maxClusters, which limits what the pool can cost',
+      reason: 'FieldValueRequired',
+      fieldPath: '.spec.maxClusters',
     },
     // Who may lease from a pool with `workloads: containers` is decided from the pool's current spec. If the setting
     // could change, members that were built under the old setting would be leased under the wrong access rules.

@@ -1,7 +1,7 @@
 /** Defines the fields of a ClusterPool for scaling, readiness gates, health probes, upgrades, diagnostics and snapshots. */
 
 import { type Static, Type } from '@sinclair/typebox'
-import { choice, count, defaulted, duration, flag, list, name, object, optional, withRules } from '../field.ts'
+import { choice, count, defaulted, duration, flag, list, name, object, optional, text, withRules } from '../field.ts'
 import { MAX_REVISIONS } from './pool-revisions.ts'
 import { WINDOW_FIELDS } from './weekly-window.ts'
 
@@ -117,6 +117,16 @@ export const ScheduleSchema = list(
     size: count('Number of members to keep Ready during the window, in place of `size` or `scaling.minReady`.'),
   }),
   { maxItems: 32 },
+)
+
+export const ForecastSchema = object(
+  'Lets the pool keep more members Ready when its own history expects requests. It needs `maxClusters` or `scaling`.',
+  {
+    servedAtOnce: text('The share of requests that should get a cluster without waiting, from `1%` to `99%`.', {
+      pattern: '^[1-9][0-9]?%$',
+    }),
+    timeZone: WINDOW_FIELDS.timeZone,
+  },
 )
 
 export const UpgradePolicySchema = object('How members are replaced when the template of the pool changes.', {

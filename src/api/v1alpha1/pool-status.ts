@@ -57,6 +57,20 @@ const CreationFailureSchema = object('One member that could not be created.', {
   ),
 })
 
+const CreationLimitSchema = object(
+  'Set after repeated failures to create a member, which limit how many are created.',
+  {
+    size: count('How many members the pool had when the last one failed. Beyond that, Kobe creates one at a time.'),
+    state: choice(
+      ['Failing', 'Lifted', 'Returned'],
+      'The first success lifts the limit. If failures return, as at a quota, it stays until three members beyond it have worked.',
+    ),
+    lastFailureAt: timestamp('When the last member failed. The limit ends after 30 minutes without a failure.'),
+    trial: optional(name('UID of the member that is being created beyond the size.')),
+    gained: optional(count('How many members beyond the size have worked since the last failure.')),
+  },
+)
+
 const FallbackStatusSchema = object(
   'Set while Kobe builds members from an earlier template, because of `upgradePolicy.fallback` or `kobe pool pause`.',
   {
@@ -68,6 +82,7 @@ const FallbackStatusSchema = object(
     }),
     nextAttemptAt: optional(timestamp('No member of the earlier revision is created before this time.')),
     lastFailureReason: optional(text('The most recent failure.')),
+    creationLimit: optional(CreationLimitSchema),
   },
 )
 
@@ -106,6 +121,16 @@ const ScheduleStatusSchema = object('The size that `spec.schedule` has put in fo
   ),
 })
 
+const ForecastStatusSchema = object(
+  'The size that `spec.forecast` asks for. The pool keeps its own size if that is larger.',
+  {
+    size: count('Members to keep Ready now. It rises before the expected requests.'),
+    reason: choice(['LikeDays', 'LastHour', 'TooLittleHistory'], 'What the size rests on.'),
+    message: text('Human-readable message.'),
+    validUntil: timestamp('When the pool returns to its own size, unless Kobe has renewed the forecast.'),
+  },
+)
+
 export const PoolStatusSchema = object('Observed state of the pool.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: optional(choice(POOL_PHASES, 'Summary of the state, for display.')),
@@ -125,6 +150,8 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
     ),
   ),
   schedule: optional(ScheduleStatusSchema),
+  forecast: optional(ForecastStatusSchema),
+  creationLimit: optional(CreationLimitSchema),
   overriddenSize: optional(
     count('The value of `spec.size` when `spec.scaling` began to override it. Kobe warns while the two differ.'),
   ),
@@ -185,6 +212,8 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
 })
 
 export type PoolStatus = Static<typeof PoolStatusSchema>
+export type CreationLimit = Static<typeof CreationLimitSchema>
+export type ForecastStatus = Static<typeof ForecastStatusSchema>
 export type ScheduleStatus = Static<typeof ScheduleStatusSchema>
 export type SnapshotStatus = Static<typeof SnapshotStatusSchema>
 export type UpgradeStatus = Static<typeof UpgradeStatusSchema>

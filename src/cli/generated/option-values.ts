@@ -31,6 +31,7 @@ export interface OptionValues {
   readonly awsEtcdSecret?: string
   readonly awsGroup?: readonly string[]
   readonly awsRegion?: string
+  readonly by?: string
   readonly ca?: string
   readonly cancelOperations?: boolean
   readonly capiCluster?: string
@@ -52,6 +53,7 @@ export interface OptionValues {
   readonly contextName?: string
   readonly controlPlane?: string
   readonly cordonAllOld?: boolean
+  readonly csv?: boolean
   readonly declaredOnly?: boolean
   readonly demo?: string
   readonly detach?: boolean

@@ -1,13 +1,17 @@
 /** The options with which an administrator selects the leases of one identity or team. */
-import type { LeaseSummary } from '../../client/api.ts'
-import { type CommandInput, type OptionDefinition, stringOption } from '../define-command.ts'
+import type { Answer, LeaseSummary } from '../../client/api.ts'
+import { type CommandContext, type CommandInput, type OptionDefinition, stringOption } from '../define-command.ts'
+import { EXIT, UserError } from '../user-error.ts'
 
 export const HOLDER_OPTIONS: readonly OptionDefinition[] = [
   {
     flags: '--identity <name>',
-    description: 'the leases of this identity, under any AccessPolicy; needs the verb `view` under `leases`',
+    description: 'the leases of this identity, under any AccessPolicy; needs the verb `view`',
   },
-  { flags: '--team <name>', description: 'the leases of this team; needs the verb `view` under `leases`' },
+  {
+    flags: '--team <name>',
+    description: 'the leases of this team; needs the verb `view` under `leases`, or under `teamLeases` for your own',
+  },
 ]
 
 /** Returns a function that tells whether a lease is selected, or undefined if neither option is given. */
@@ -17,4 +21,23 @@ export function holderFilter(input: CommandInput): ((lease: LeaseSummary) => boo
   if (identity === undefined && team === undefined) return undefined
   return (lease) =>
     (identity === undefined || lease.requester === identity) && (team === undefined || lease.team === team)
+}
+
+/**
+ * Tells a caller who may view only the leases of their own team that others are hidden. An empty list would otherwise
+ * read as "there are none".
+ * @throws UserError if `--team` names another team.
+ */
+export function noteTeamLimit(
+  { output }: Pick<CommandContext, 'output'>,
+  input: CommandInput,
+  { auth }: Answer<'getStatus'>,
+): void {
+  const own = auth.sessions[0]?.viewsOnlyTeam
+  if (own === undefined) return
+  const limit = `may view only the leases of team ${own}`
+  const team = stringOption(input, 'team')
+  if (team === undefined) output.note(`You ${limit}.`)
+  else if (team !== own)
+    throw new UserError(`you ${limit}`, { fix: 'ask an administrator for `view` under `leases`', exitCode: EXIT.auth })
 }

@@ -7,8 +7,10 @@ import type { Output, OutputFormat } from '../terminal/output.ts'
 const HEADER = ['LEASE', 'POOL', 'PHASE', 'CLUSTER', 'LEFT', 'ALIAS']
 const WIDE_HEADER = ['EXPIRES', 'LAST USE', 'WAITS FOR', 'ESTIMATE']
 
-/** Returns true if the lease ended because its cluster was lost, or because an administrator revoked it. */
-export const wasTakenAway = ({ reason }: LeaseSummary): boolean => reason === 'InstanceVanished' || reason === 'Revoked'
+const TAKEN_AWAY: readonly unknown[] = ['InstanceVanished', 'Revoked', 'IdleTimeout']
+
+/** Returns true if the lease ended because its cluster was lost, somebody revoked it, or nobody used it. */
+export const wasTakenAway = ({ reason }: LeaseSummary): boolean => TAKEN_AWAY.includes(reason)
 
 export function printLeases(
   output: Output,

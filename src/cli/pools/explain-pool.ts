@@ -6,6 +6,8 @@ import type { Answer } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
 import {
   describeCause,
+  describeForecast,
+  describeSaving,
   describeSize,
   describeSuggestion,
   type PoolUsage,
@@ -47,7 +49,7 @@ function printPool({ output, format }: CommandContext, pool: PoolExplanation, us
   const cause = stalled ?? notice
   output.line(`Pool       ${name}`)
   if (cause !== undefined) output.wrap(stalled ? 'Stalled    ' : 'Notice     ', `${cause.reason}: ${cause.message}`)
-  if (pool.schedule !== undefined) printSchedule(output, pool.schedule)
+  printSize(output, pool)
   printUpgrade(output, members)
   printCauses(output, shownNotes(notes, format === 'wide'), [cause?.reason])
   if (usage !== undefined)
@@ -67,7 +69,9 @@ function printPool({ output, format }: CommandContext, pool: PoolExplanation, us
     )
 }
 
-function printSchedule(output: Output, schedule: NonNullable<PoolExplanation['schedule']>): void {
+function printSize(output: Output, { schedule, forecast }: PoolExplanation): void {
+  if (forecast !== undefined) output.wrap('Forecast   ', describeForecast(forecast))
+  if (schedule === undefined) return
   output.wrap(
     'Size       ',
     describeSize(schedule, (at) => clockTime(at, Date.now())),
@@ -93,6 +97,8 @@ function printUsage(output: Output, usage: PoolUsage, withChange: boolean): void
   output.line(`Usage in the last ${shortDuration(periodMs(usage))}, since ${clockTime(from, Date.now())}`)
   for (const [name, value, details] of usageFigures(usage)) output.wrap(label(name), `${value} (${details})`)
   for (const cause of causes) output.wrap(label('Cause'), describeCause(cause))
+  const saving = describeSaving(usage)
+  if (saving) output.wrap(label('Forecast'), saving)
   if (lastChange && withChange)
     output.wrap(label('Last change'), `${lastChange.fields.join(', ')} (at ${clockTime(lastChange.at, Date.now())})`)
   for (const suggestion of suggestions) {

@@ -206,6 +206,20 @@ export type Operations = {
     }
     answer: PoolUsage
   }
+  /** Get the hours for which teams have held the clusters of a pool. */
+  getPoolHours: {
+    params: {
+      /** Name of the pool. */
+      name: string
+    }
+    query?: {
+      /** The first day in UTC, as `YYYY-MM-DD`. Default: the period has 30 days. */
+      from?: string
+      /** The last day. Default: today. */
+      to?: string
+    }
+    answer: PoolHours
+  }
   /** Preview the next reconcile of a pool. */
   planPool: {
     params: {
@@ -1304,6 +1318,12 @@ export type CreatedLease = {
   /** While Pending: estimated remaining wait, if known. */
   estimate_seconds?: number
   estimate_basis?: EstimateBasis
+  /**
+   * The leases that use up its team's limit, as far as you may view them. Lists leave it out.
+   *
+   * Items: The ID of a lease.
+   */
+  waits_for?: string[]
   /** While Pending: seconds until the pool's queueTimeout expires the request. */
   queue_timeout_seconds?: number
   /** The granted TTL, if it is shorter than requested. */
@@ -1321,6 +1341,7 @@ export type Error = {
     | 'invalid_json'
     | 'bad_request'
     | 'invalid_idempotency_key'
+    | 'invalid_period'
     | 'invalid_wait'
     | 'login_refused'
     | 'unauthorized'
@@ -1509,6 +1530,12 @@ export type Lease = {
   /** While Pending: estimated remaining wait, if known. */
   estimate_seconds?: number
   estimate_basis?: EstimateBasis
+  /**
+   * The leases that use up its team's limit, as far as you may view them. Lists leave it out.
+   *
+   * Items: The ID of a lease.
+   */
+  waits_for?: string[]
   /** While Pending: seconds until the pool's queueTimeout expires the request. */
   queue_timeout_seconds?: number
   /** While Bound: a complete kubeconfig. Holds a credential of this lease; it ends with the lease. */
@@ -1611,6 +1638,12 @@ export type LeaseExplanation = {
   /** While Pending: estimated remaining wait, if known. */
   estimate_seconds?: number
   estimate_basis?: EstimateBasis
+  /**
+   * The leases that use up its team's limit, as far as you may view them. Lists leave it out.
+   *
+   * Items: The ID of a lease.
+   */
+  waits_for?: string[]
   /** While Pending: seconds until the pool's queueTimeout expires the request. */
   queue_timeout_seconds?: number
   /** For somebody else's lease: why you do not get its kubeconfig, now or once it is Bound. */
@@ -1762,6 +1795,12 @@ export type LeaseSummary = {
   /** While Pending: estimated remaining wait, if known. */
   estimate_seconds?: number
   estimate_basis?: EstimateBasis
+  /**
+   * The leases that use up its team's limit, as far as you may view them. Lists leave it out.
+   *
+   * Items: The ID of a lease.
+   */
+  waits_for?: string[]
   /** While Pending: seconds until the pool's queueTimeout expires the request. */
   queue_timeout_seconds?: number
   /** Identity of the requester; only for own leases. */
@@ -1814,6 +1853,12 @@ export type ListedLease = {
   /** While Pending: estimated remaining wait, if known. */
   estimate_seconds?: number
   estimate_basis?: EstimateBasis
+  /**
+   * The leases that use up its team's limit, as far as you may view them. Lists leave it out.
+   *
+   * Items: The ID of a lease.
+   */
+  waits_for?: string[]
   /** While Pending: seconds until the pool's queueTimeout expires the request. */
   queue_timeout_seconds?: number
   /** Identity of the requester. */
@@ -2629,6 +2674,7 @@ export type Overview = {
     /** Set during a pause: which revision the pool serves. */
     paused?: string
     schedule?: PoolSchedule
+    forecast?: PoolForecast
     policy: PoolPolicy
     /** Type of its backend. */
     backend: string
@@ -3264,6 +3310,7 @@ export type Pool = {
   /** Set during a pause: which revision the pool serves. */
   paused?: string
   schedule?: PoolSchedule
+  forecast?: PoolForecast
   policy: PoolPolicy
 }
 
@@ -3365,6 +3412,7 @@ export type PoolExplanation = {
   }
   notice?: PoolNotice
   schedule?: PoolSchedule
+  forecast?: PoolForecast
   /** Why the pool cannot progress by itself; absent while it can. */
   stalled?: {
     /** Stable code. */
@@ -3410,6 +3458,69 @@ export type PoolExplanation = {
   }[]
   /** The planner's current notes on the pool. */
   notes: Note[]
+}
+
+/** The pool's forecast; absent if it has none. */
+export type PoolForecast = {
+  /** The share of requests that it aims to serve without a wait. */
+  servedAtOnce: string
+  /** Members that it asks for now. The pool keeps its own size if that is larger. */
+  size: number
+  /** What that number rests on. */
+  message: string
+}
+
+/** The hours of a pool. */
+export type PoolHours = {
+  /** The first day. */
+  from: string
+  /** The last day. */
+  to: string
+  /** The record lacks what came before this time (RFC 3339). */
+  completeSince: string
+  /** True if the record lacks earlier hours because it was found damaged. */
+  wasDamaged: boolean
+  /** False if you may see only your own team. */
+  hasAllTeams: boolean
+  /**
+   * The largest first.
+   *
+   * Items: The time of one team, with the leases that are still running.
+   */
+  teams: {
+    /** Its name, or `POLICY/IDENTITY` for a caller without a team. Teams beyond the first 100 count as `(other)`. */
+    team: string
+    /** The time for which its leases held a cluster, added up. */
+    heldSeconds: number
+    /** The same in hours. */
+    heldHours: number
+  }[]
+  /** The time that members spent Ready without a lease, added up. It belongs to no team. */
+  idleHours: number
+  /**
+   * The days that have any hours, oldest first.
+   *
+   * Items: One day.
+   */
+  days: {
+    /** Its date. */
+    day: string
+    /**
+     * The largest first.
+     *
+     * Items: The time of one team, with the leases that are still running.
+     */
+    teams: {
+      /** Its name, or `POLICY/IDENTITY` for a caller without a team. Teams beyond the first 100 count as `(other)`. */
+      team: string
+      /** The time for which its leases held a cluster, added up. */
+      heldSeconds: number
+      /** The same in hours. */
+      heldHours: number
+    }[]
+    /** The time that members spent Ready without a lease, added up. It belongs to no team. */
+    idleHours: number
+  }[]
 }
 
 /** Why the pool waits or fails, or which settings it ignores; absent when there is nothing to report. */
@@ -3667,6 +3778,54 @@ export type PoolUsage = {
   /** The median time that a member took to become Ready. */
   startSeconds?: number
   /**
+   * The members that served no lease.
+   *
+   * Items: The members that were thrown away for one cause.
+   */
+  waste?: {
+    /** They failed to start, outlasted `creatingTimeout`, or were removed without a lease. */
+    cause: 'Failed' | 'TimedOut' | 'NeverLeased'
+    /** Their number. */
+    members: number
+    /** The time that their creation took, added up. */
+    hours: number
+  }[]
+  /** How the same leases would have been served with a forecast and a size of at most 1. Absent if the pool has a forecast, or too little history. */
+  withForecast?: {
+    /** Leases in the prediction. */
+    leases: number
+    /** Leases that were bound within a second. */
+    servedAtOnce: number
+    /** Leases that expired in the queue. */
+    timedOut: number
+    /** The waits of the leases that were bound. */
+    waitSeconds: {
+      /** The median. */
+      median: number
+      /** The 95th percentile. */
+      p95: number
+      /** The longest. */
+      longest: number
+    }
+    /** The time that members spent Ready without a lease, added up. */
+    idleHours: number
+  }
+  /**
+   * The last seven days, and the next one if a forecast is possible.
+   *
+   * Items: One hour.
+   */
+  week?: {
+    /** Its start (RFC 3339). */
+    from: string
+    /** Leases that were requested in it. */
+    requests?: number
+    /** The mean number of Ready members. */
+    idle?: number
+    /** The largest size that a forecast expects for it, whether or not the pool has one. */
+    forecast?: number
+  }[]
+  /**
    * Why leases waited, the worst first.
    *
    * Items: One cause of waits.
@@ -3686,7 +3845,7 @@ export type PoolUsage = {
    */
   suggestions: {
     /** What it achieves. */
-    goal: 'ShorterQueue' | 'ServeAtOnce' | 'FewerIdle'
+    goal: 'LongerTimeout' | 'ShorterQueue' | 'ServeAtOnce' | 'FewerIdle'
     /**
      * The fields to change together.
      *
@@ -4273,6 +4432,8 @@ export type ServerStatus = {
       identity: string
       /** Items: Pattern of pool names. */
       pools: string[]
+      /** The name of its team, if the caller may view the leases of that team and of no other. */
+      viewsOnlyTeam?: string
     }[]
   }
   /**

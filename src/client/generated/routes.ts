@@ -21,6 +21,7 @@ export const ROUTES = {
   getPool: { method: 'GET', path: '/v1/pools/{name}' },
   explainPool: { method: 'GET', path: '/v1/pools/{name}/explain' },
   getPoolUsage: { method: 'GET', path: '/v1/pools/{name}/usage' },
+  getPoolHours: { method: 'GET', path: '/v1/pools/{name}/hours' },
   planPool: { method: 'GET', path: '/v1/pools/{name}/plan' },
   listPoolLeases: { method: 'GET', path: '/v1/pools/{name}/leases' },
   getPoolStatus: { method: 'GET', path: '/v1/pools/{name}/status' },

@@ -14,7 +14,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/instance/holder.ts'
 import { leaseHolds } from '../../core/instance/lease-holds.ts'
 import type { ForkSource, InstanceObserved, LeaseOfInstance, PoolOfInstance } from '../../core/instance/observed.ts'
-import { isRefill } from '../../core/pool/fallback.ts'
+import { isRefill, refillRevisionOf } from '../../core/pool/fallback.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
 import { digestOfGates } from '../pool/spec-inputs.ts'
@@ -59,13 +59,14 @@ export async function observeInstance(
 
 function withStoredTemplate(
   deps: ControllerDeps,
-  { status }: ClusterInstance,
+  instance: ClusterInstance,
   found: PoolOfInstance,
 ): Pick<InstanceObserved, 'pool' | 'template' | 'gates'> {
   if (found.state !== 'found') return { pool: found }
+  const { status } = instance
   const { pool, pinned } = withPin(deps, found.pool)
   if (status?.phase !== InstancePhase.Creating) return { pool: { state: 'found', pool } }
-  const refill = refillTemplate(deps, pool)
+  const refill = refillTemplate(deps, pool, refillRevisionOf(pool, instance))
   const ofPin = pinned?.state === 'usable' && pinned.hash === status.specHash ? pinned : undefined
   const template = refill && isRefill(status, refill, pool.status?.currentSpecHash) ? refill : ofPin
   return { pool: { state: 'found', pool }, template, gates: digestOfGates(template?.spec ?? pool.spec) }

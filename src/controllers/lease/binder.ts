@@ -121,6 +121,7 @@ export class Binder {
         candidates,
         probes,
         lastServed: this.lastServed,
+        heldBy: this.teams.heldBy,
         isPassedOver: this.#isSilent,
       }
       return viewQueue(

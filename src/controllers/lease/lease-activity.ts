@@ -4,7 +4,7 @@
  * while the API server was down), and when `idleTimeout` changes.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { isUncollected } from '../../core/lease/idle.ts'
+import { idleTimeoutOf, isUncollected } from '../../core/lease/idle.ts'
 import { isPending } from '../../core/lease/lease-state.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -30,8 +30,11 @@ export function followLeaseActivity(leases: Pick<Informer<ClusterLease>, 'on'>, 
   let isInterrupted = false
   const heardAt = (lease: ClusterLease): number | undefined => {
     const { uid } = lease.metadata
-    const { idleTimeout, awaited } = lease.spec
-    if (idleTimeout === undefined && !(awaited && (isPending(lease) || isUncollected(lease)))) {
+    const idleTimeout = idleTimeoutOf(lease)
+    if (
+      idleTimeout === undefined &&
+      !(lease.spec.awaited !== undefined && (isPending(lease) || isUncollected(lease)))
+    ) {
       records.delete(uid)
       return undefined
     }

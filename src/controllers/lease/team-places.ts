@@ -64,6 +64,12 @@ export class TeamPlaces {
     }
   }
 
+  /** Counts the clusters that a lease's team holds in its pool, or is about to. */
+  readonly heldBy = (lease: ClusterLease): number => {
+    const { hasMember, isAssumed } = this.#choices
+    return this.#caches.leases.byIndex(BY_TEAM, teamIn(lease)).filter((one) => isAssumed(one) || hasMember(one)).length
+  }
+
   /** Returns the standing of a lease's team, or undefined if the lease needs no place or has one. */
   standing(lease: ClusterLease): TeamStanding | undefined {
     const pool = this.#caches.pools.get(lease.metadata.namespace, lease.spec.poolRef)

@@ -136,7 +136,7 @@ export class Timelines {
    * @throws KubeError if the stored timeline cannot be read
    */
   async read(operation: NodeOperation): Promise<Timeline | undefined> {
-    return this.#find(operation)?.timeline ?? (await readRecord(this.#deps.client, timelineOf(operation)))
+    return this.#find(operation)?.timeline ?? (await readRecord(this.#deps.client, timelineOf(operation))) ?? undefined
   }
 
   /** Stores what is still in memory, before the controller stops. */

@@ -41,6 +41,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     filtersSubjects: true,
     sources: (queue) => [
       deps.caches.leases.on((change) => tally.see(change)),
+      deps.forecasts.onRenewed((pool) => queue.enqueue(objectKey(pool))),
       ...sources(deps, queue, { enqueue: enqueueInBurst }),
     ],
     guard: (guarded) => deps.crdGuard.monitor(guarded),
@@ -76,7 +77,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     if (observed === undefined) return {}
     const now = deps.clock.now()
     const reports = tally.of(key)
-    const plan = planPool({ ...observed, reports }, now)
+    const plan = planPool({ ...observed, reports, forecast: deps.forecasts.of(pool) }, now)
     observePoolMetrics(deps.metrics, observed.pool, plan.status)
     failingAddons.observe(observed, now)
     checkInvariants(deps, observed, plan.status)

@@ -93,9 +93,13 @@ export function withPin(deps: ControllerDeps, pool: ClusterPool): Omit<CurrentTe
     : { pool }
 }
 
-/** Returns the stored template from which the pool creates members while its current template fails or its upgrade is paused. */
-export function refillTemplate(deps: ControllerDeps, pool: ClusterPool): UsableTemplate | undefined {
-  const revision = findRevision(pool.status, pool.status?.fallback?.revision)
+/** Returns the stored template from which the pool creates members while its current template fails or its upgrade is paused, or that of another revision. */
+export function refillTemplate(
+  deps: ControllerDeps,
+  pool: ClusterPool,
+  number = pool.status?.fallback?.revision,
+): UsableTemplate | undefined {
+  const revision = findRevision(pool.status, number)
   const stored = revision && storedTemplates(deps, pool).read(revision)
   return stored?.state === 'usable' ? stored : undefined
 }

@@ -2,15 +2,19 @@
  * Records how each pool is used. Only the leader stores the record, once a minute. Every replica follows its own
  * caches, so that its answers also cover the time since the last write.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Backend } from '../../backends/backend.ts'
 import { limitingSetting, type SizeSetting } from '../../core/pool/limiting-setting.ts'
 import { optionsInForce } from '../../core/pool/resolve-options.ts'
+import { type FullRecord, withHistory } from '../../core/usage/history.ts'
 import {
   entryId,
+  intactRecord,
   type LeaseEntry,
   leaseEntry,
   MAX_ENTRIES,
@@ -26,16 +30,18 @@ import {
 import type { Change } from '../../kube/cache/informer.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
+import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import type { Log } from '../../kube/log.ts'
 import { readRecord, updateRecord, usageOf } from '../../kube/owned-record.ts'
 import { BY_POOL, type ControllerCaches } from '../caches.ts'
 
-interface UsageDeps {
+export interface UsageDeps {
   readonly client: KubeClient
   readonly caches: ControllerCaches
   readonly backends: ReadonlyMap<string, Backend>
   readonly clock: Clock
   readonly log: Log
+  readonly recorder: EventRecorder
 }
 
 interface Seen {
@@ -52,6 +58,24 @@ interface Seen {
 }
 
 const WRITE_INTERVAL_MS = 60_000
+/** An entry stays in memory for this long even in the busiest pool, so that a write has added its hours to the history. */
+const KEEP_SECONDS = 180
+
+const recordOf = ({ since, leases, members }: Seen): UsageRecord => ({
+  since,
+  leases: [...leases.values()],
+  members: [...members.values()],
+})
+
+/** A running lease adds hours all the time. They would be lost if it ended just before a crash, and its object with it. */
+const needsSaving = ({ isUnsaved, leases }: Seen): boolean =>
+  isUnsaved || leases.values().some(({ boundAt, endedAt }) => boundAt !== undefined && endedAt === undefined)
+
+const isDamaged = (stored: UsageRecord | null | undefined): boolean =>
+  stored !== undefined && intactRecord(stored) === undefined
+
+export const defaultCreatesOf = ({ backends }: Pick<UsageDeps, 'backends'>, { spec }: ClusterPool): number =>
+  backends.get(spec.backend.type)?.capabilities(spec.backend).maxConcurrentCreates ?? 1
 
 export class UsageLog {
   readonly #deps: UsageDeps
@@ -71,7 +95,7 @@ export class UsageLog {
    * Returns a pool's stored usage record, merged with what this process has observed.
    * @throws KubeError if the stored record cannot be read
    */
-  async read(pool: ClusterPool): Promise<UsageRecord> {
+  async read(pool: ClusterPool): Promise<FullRecord> {
     return this.#merged(pool, await readRecord(this.#deps.client, usageOf(pool)))
   }
 
@@ -89,29 +113,39 @@ export class UsageLog {
     const { caches, log } = this.#deps
     for (const pool of caches.pools.list()) {
       const seen = this.#seen.get(pool.metadata.uid)
-      if (!seen?.isUnsaved || pool.metadata.deletionTimestamp !== undefined) continue
+      if (seen === undefined || !needsSaving(seen) || pool.metadata.deletionTimestamp !== undefined) continue
       seen.isUnsaved = false
-      await updateRecord<UsageRecord>(client, usageOf(pool), (stored) => this.#merged(pool, stored)).catch(
-        (err: unknown) => {
-          seen.isUnsaved = true
-          log.warn({ pool: pool.metadata.name, err }, "cannot store the pool's usage")
-        },
-      )
+      try {
+        await updateRecord<UsageRecord>(client, usageOf(pool), (stored) => {
+          if (isDamaged(stored)) this.#warnOfDamage(pool)
+          return this.#merged(pool, stored)
+        })
+      } catch (err) {
+        seen.isUnsaved = true
+        log.warn({ pool: pool.metadata.name, err }, "cannot store the pool's usage")
+      }
     }
+  }
+
+  #warnOfDamage(pool: ClusterPool): void {
+    const message = "the pool's usage record is damaged, so its hours and its forecast begin anew"
+    this.#deps.log.warn({ pool: pool.metadata.name }, message)
+    this.#deps.recorder.record(pool, { type: 'Warning', reason: Reason.UsageRecordDamaged, message })
   }
 
   #now(): number {
     return toSeconds(this.#deps.clock.now())
   }
 
-  #merged(pool: ClusterPool, stored: UsageRecord | undefined): UsageRecord {
-    const { since = this.#now(), completeFrom = 0, leases, members } = this.#seen.get(pool.metadata.uid) ?? {}
-    const merged = mergeUsage(stored, {
-      since,
-      leases: [...(leases?.values() ?? [])],
-      members: [...(members?.values() ?? [])],
-    })
-    return trimUsage({ ...merged, since: Math.max(merged.since, completeFrom) }, this.#now())
+  #merged(pool: ClusterPool, stored: UsageRecord | null | undefined): FullRecord {
+    const now = this.#now()
+    const seen = this.#seen.get(pool.metadata.uid)
+    const merged = withHistory(
+      mergeUsage(intactRecord(stored), seen ? recordOf(seen) : { since: now, leases: [], members: [] }),
+      now,
+    )
+    const history = isDamaged(stored) ? { ...merged.history, isAfterDamage: true as const } : merged.history
+    return trimUsage({ ...merged, history, since: Math.max(merged.since, seen?.completeFrom ?? 0) }, now)
   }
 
   #seePool({ type, object: pool }: Change<ClusterPool>): void {
@@ -142,16 +176,18 @@ export class UsageLog {
     const entry = leaseEntry(lease, { known, isDeleted, now: this.#now() }, (place) => this.#settingAt(pool, place))
     if (isDeepStrictEqual(known, entry)) return
     seen.leases.set(entry.id, entry)
-    this.#changed(pool, seen)
+    this.#changed(seen)
   }
 
   #settingAt(pool: ClusterPool, place: number): SizeSetting {
-    const { spec, status } = pool
-    const creates = this.#deps.backends.get(spec.backend.type)?.capabilities(spec.backend).maxConcurrentCreates ?? 1
     // Ready members are counted as in use too, because the status may still show a member as Ready that an earlier
     // lease in the queue has taken.
-    const { leased = 0, quarantined = 0, ready = 0 } = status ?? {}
-    return limitingSetting(optionsInForce(pool, creates), place, leased + quarantined + ready)
+    const { leased = 0, quarantined = 0, ready = 0 } = pool.status ?? {}
+    return limitingSetting(
+      optionsInForce(pool, defaultCreatesOf(this.#deps, pool)),
+      place,
+      leased + quarantined + ready,
+    )
   }
 
   #seeMember(instance: ClusterInstance, isDeleted: boolean): void {
@@ -165,16 +201,16 @@ export class UsageLog {
     seen.members.set(entry.id, entry)
     // Only the end of a member's idle time needs to be stored. The entry of a member that is still idle is rebuilt from
     // its ClusterInstance after a restart.
-    if (entry.endedAt !== known?.endedAt) this.#changed(pool, seen)
+    if (entry.endedAt !== known?.endedAt) this.#changed(seen)
   }
 
-  #changed(pool: ClusterPool, seen: Seen): void {
+  #changed(seen: Seen): void {
     seen.isUnsaved = true
     seen.changesSinceTrim += 1
     if (seen.changesSinceTrim < MAX_ENTRIES) return
     seen.changesSinceTrim = 0
-    const { since } = this.#merged(pool, undefined)
-    if (since === seen.since) return
+    const since = Math.min(trimUsage(recordOf(seen), this.#now()).since, this.#now() - KEEP_SECONDS)
+    if (since <= seen.since) return
     seen.completeFrom = since
     for (const entries of [seen.leases, seen.members] as Map<string, UsageEntry>[])
       for (const { id, endedAt = since } of entries.values()) if (endedAt < since) entries.delete(id)

@@ -6,7 +6,7 @@
  */
 import type { LeaseVerb } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { ownerKey, ownerOf } from './owner.ts'
+import { ownerKey, ownerOf, teamKey, teamOf } from './owner.ts'
 import type { Principal } from './principal.ts'
 import { mayUsePool } from './rule.ts'
 
@@ -14,6 +14,8 @@ import { mayUsePool } from './rule.ts'
 export interface LeaseFacts {
   /** The `ownerKey` of the lease's requester. */
   readonly owner: string
+  /** The `teamKey` of the lease's requester. A diagnostics bundle has none. */
+  readonly team?: string
   readonly pool: string
   /** Whether the holder has kept the cluster for inspection. */
   readonly isKept: boolean
@@ -21,6 +23,7 @@ export interface LeaseFacts {
 
 export const leaseFacts = (lease: ClusterLease): LeaseFacts => ({
   owner: ownerOf(lease),
+  team: teamOf(lease),
   pool: lease.spec.poolRef,
   isKept: lease.status?.keptAt !== undefined,
 })
@@ -69,7 +72,7 @@ export function refusalOf(principal: Principal, right: LeaseRight, lease: LeaseF
   const { byIdentity }: Right = RIGHTS[right]
   const isCovered = mayUsePool(principal.rule, lease.pool)
   if (lease.owner === ownerKey(principal)) return isCovered || byIdentity ? undefined : { kind: 'poolNotCovered' }
-  const held = isCovered ? (principal.rule.leases ?? []) : []
+  const held = isCovered ? verbsOn(principal, lease) : []
   const isGranted = (asked: LeaseRight) =>
     grantsOf(asked, lease).some((verbs) => verbs.every((verb) => held.includes(verb)))
   if (isGranted(right)) return undefined
@@ -77,6 +80,11 @@ export function refusalOf(principal: Principal, right: LeaseRight, lease: LeaseF
   if (!isGranted('state')) return { kind: 'hidden' }
   const verb = grantsOf(right, lease)[0]?.find((needed) => !held.includes(needed))
   return verb === undefined ? { kind: 'holderOnly' } : { kind: 'verbMissing', verb }
+}
+
+function verbsOn(principal: Principal, { team }: LeaseFacts): readonly LeaseVerb[] {
+  const { leases = [], teamLeases } = principal.rule
+  return teamLeases !== undefined && team === teamKey(principal) ? [...leases, ...teamLeases] : leases
 }
 
 /** Returns the sets of verbs of which each gives the right on somebody else's lease. */

@@ -9,7 +9,8 @@ import { needsRepair } from '../instance/holder.ts'
 import { outageOf } from '../instance/leased.ts'
 import { instanceCarries } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
-import { collectDeadline, idleDeadline } from './idle.ts'
+import { collectDeadline, idleDeadline, idleTimeoutOf } from './idle.ts'
+import type { LeaseCause } from './lease-status.ts'
 import { expiryOf, leaseStatusOf, readinessStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { restoredNote } from './restore.ts'
@@ -36,13 +37,10 @@ function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
   const expiry = expiryOf(observed)
   if (now >= expiry) return end(observed, 'Expired', { reason: Reason.Expired, message: expiredText(expiry) }, now)
   const collectBy = collectDeadline(observed)
-  if (collectBy !== undefined && now >= collectBy) {
-    const message = 'the client that waited for it did not collect its cluster within a minute'
-    return end(observed, 'Released', { reason: Reason.ClientSilent, message }, now)
-  }
+  if (collectBy !== undefined && now >= collectBy) return end(observed, 'Released', whyUncollected(observed), now)
   const idleAt = idleDeadline(observed)
   if (idleAt !== undefined && now >= idleAt) {
-    const message = `neither used nor kept alive by heartbeats for longer than ${lease.spec.idleTimeout}`
+    const message = `neither used nor kept alive by heartbeats for longer than ${idleTimeoutOf(lease)}`
     return end(observed, 'Released', { reason: Reason.IdleTimeout, message }, now)
   }
   // The member's status does not name this lease. Either the cache is stale, or the status was edited and is about to
@@ -69,6 +67,13 @@ function readiness({ lease, bound }: LeaseObserved, now: number): LeaseStep {
   const level = outage.reason === Reason.Restarting ? 'Info' : 'Warning'
   return { status: readinessStatus(lease, outage, now), notes: [{ ...outage, level }] }
 }
+
+const whyUncollected = ({ lease }: LeaseObserved): LeaseCause => ({
+  reason: Reason.ClientSilent,
+  message: lease.spec.awaited
+    ? 'the client that waited for it did not collect its cluster within a minute'
+    : 'its client stopped waiting, and nobody fetched its cluster within ten minutes',
+})
 
 const STALE_VIEW_RETRY_MS = 1_000
 
@@ -101,7 +106,7 @@ function repairedStatus(observed: LeaseObserved, now: number): LeaseStatus | und
     return { ...status, binding, clusterName: binding.instance.name }
   if (parseTimestamp(status.expiresAt) === undefined && expiryOf(observed) > 0)
     return { ...status, expiresAt: formatTimestamp(expiryOf(observed)) }
-  if (lease.spec.idleTimeout !== undefined && !status.lastHeartbeat)
+  if (idleTimeoutOf(lease) !== undefined && !status.lastHeartbeat)
     return { ...status, lastHeartbeat: formatTimestamp(now) }
   return undefined
 }

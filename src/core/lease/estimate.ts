@@ -59,6 +59,8 @@ interface Measure {
   readonly samples: number
 }
 
+const MIN_HOLDS = 10
+
 export function outlookOf({ instances: all, leases, times, now }: OutlookInput): Outlook {
   const instances = all.filter((instance) => !isGolden(instance) && !isHeldUp(instance))
   const createMs = mean(times.creations)
@@ -71,8 +73,12 @@ export function outlookOf({ instances: all, leases, times, now }: OutlookInput):
   const isOverdue = arriving.length < expected.length
   const replaced = instances.filter((instance) => isReplacementDue(instance, now))
   const replacements = createMs === undefined ? [] : replaced.map(() => now + createMs)
-  const ending = bound.flatMap((lease) => endsAt(lease, times, now).map((at) => at + (createMs ?? 0)))
-  const holdMs = mean(times.holds) ?? mean(bound.flatMap(wholeLife))
+  // The first leases to end are the short ones, so a few of them say nothing about many that are still running.
+  const isTypical = times.holds.length >= Math.min(MIN_HOLDS, bound.length)
+  const ending = bound.flatMap((lease) =>
+    endsAt(lease, isTypical ? times.holds : [], now).map((at) => at + (createMs ?? 0)),
+  )
+  const holdMs = (isTypical ? mean(times.holds) : undefined) ?? mean(bound.flatMap(wholeLife))
   return omitUndefined({
     places: [...arriving, ...replacements, ...(isOverdue ? [] : ending)].sort((a, b) => a - b),
     roundMs: holdMs === undefined || isOverdue ? undefined : holdMs + (createMs ?? 0),
@@ -160,7 +166,7 @@ function readyAt({ metadata }: ClusterInstance, createMs: number): number[] {
  * Returns the expected end of a Bound lease, from past leases that lasted longer than its present age, capped at its
  * expiry. The list is empty if the lease has no expiry.
  */
-function endsAt({ status }: ClusterLease, { holds }: PoolTimes, now: number): number[] {
+function endsAt({ status }: ClusterLease, holds: readonly number[], now: number): number[] {
   const expiry = parseTimestamp(status?.expiresAt)
   if (expiry === undefined) return []
   const start = parseTimestamp(status?.boundAt) ?? now

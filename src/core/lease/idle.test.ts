@@ -41,11 +41,11 @@ describe('a lease that is not used', () => {
 })
 
 describe('use is stored', () => {
-  test('a quarter of the idle timeout after the last sign of life, whoever stored it; never without idle timeout', () => {
+  test('a quarter of the idle timeout after the last sign of life, and at most five minutes after it', () => {
     expect(recordPauseMs(bound('20s'), 'us', T0)).toBe(5 * SECOND)
-    expect(recordPauseMs(bound('1h'), 'us', T0)).toBe(15 * MINUTE)
+    expect(recordPauseMs(bound('1h'), 'us', T0)).toBe(5 * MINUTE)
     expect(recordPauseMs(bound('1s'), 'us', T0)).toBe(SECOND)
-    expect(recordPauseMs(bound(undefined), 'us', T0)).toBeUndefined()
+    expect(recordPauseMs(bound(undefined), 'other', T0)).toBe(5 * MINUTE)
   })
 
   test('a little later when somebody else keeps the lease alive too: one of them writes', () => {

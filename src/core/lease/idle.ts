@@ -21,6 +21,15 @@ const MIN_IDLE_TIMEOUT_MS = 4_000
 /** How long the client of an awaited request may be silent before the request is passed over. */
 const MAX_SILENCE_MS = 60_000
 
+/** How long the cluster of a request that its client has left behind waits for somebody to fetch it. */
+const MAX_UNFETCHED_MS = 10 * 60_000
+/** Every lease stores its use at least this often, so that people can tell a forgotten one from one that is in use. */
+const MAX_RECORD_PAUSE_MS = 5 * 60_000
+
+/** Returns the lease's own idle timeout, or else the one that its pool had when it was bound. */
+export const idleTimeoutOf = ({ spec, status }: ClusterLease): string | undefined =>
+  spec.idleTimeout ?? status?.idleTimeout
+
 /**
  * Returns how long a lease may now go without activity, in milliseconds. It is undefined if there is no limit, as for a
  * lease that is kept after a failure, or a request that no client waits for.
@@ -29,7 +38,7 @@ export function idleTimeoutMs(lease: ClusterLease): number | undefined {
   const { spec, status } = lease
   if (isPending(lease)) return spec.awaited ? MAX_SILENCE_MS : undefined
   if (status?.keptAt !== undefined) return undefined
-  const asked = parseDuration(spec.idleTimeout ?? '')
+  const asked = parseDuration(idleTimeoutOf(lease) ?? '')
   return asked === undefined ? undefined : Math.max(asked, MIN_IDLE_TIMEOUT_MS)
 }
 
@@ -52,8 +61,9 @@ export const collectedStatus = (lease: ClusterLease): Pick<LeaseStatus, 'conditi
 
 /** Returns when a Bound lease ends unless its client collects it, in epoch milliseconds, or undefined if it need not. */
 export function collectDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | 'heardAt'>): number | undefined {
-  const isDue = lease.spec.awaited && isUncollected(lease) && lease.status?.keptAt === undefined
-  return isDue ? (heardAt ?? lastStoredActivity(lease)) + MAX_SILENCE_MS : undefined
+  const { awaited } = lease.spec
+  if (awaited === undefined || !isUncollected(lease) || lease.status?.keptAt !== undefined) return undefined
+  return (heardAt ?? lastStoredActivity(lease)) + (awaited ? MAX_SILENCE_MS : MAX_UNFETCHED_MS)
 }
 
 /** Returns when the lease ends unless it is used again, in epoch milliseconds, or undefined if it has no idle timeout. */
@@ -73,15 +83,15 @@ export function idleDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | '
 export type ActivityWriter = 'earlier' | 'us' | 'other'
 
 /**
- * Returns how many milliseconds to wait before recording activity again, or undefined if the lease has no idle timeout.
+ * Returns how many milliseconds to wait before recording activity again, or undefined if the lease records none.
  * The wait is a little longer after another writer's update, so that two writers do not double the write rate.
  */
 export function recordPauseMs(lease: ClusterLease, storedBy: ActivityWriter, now: number): number | undefined {
   const timeout = idleTimeoutMs(lease)
-  if (timeout === undefined) return undefined
-  const interval = timeout / RECORDS_PER_TIMEOUT
+  if (timeout === undefined && phaseOf(lease) !== 'Bound') return undefined
+  const interval = Math.min(MAX_RECORD_PAUSE_MS, (timeout ?? Number.POSITIVE_INFINITY) / RECORDS_PER_TIMEOUT)
   if (storedBy === 'earlier') return clamp(lastStoredActivity(lease) + interval - now, 0, interval)
-  return storedBy === 'us' ? interval : interval * 1.25
+  return storedBy === 'us' ? interval : Math.min(MAX_RECORD_PAUSE_MS, interval * 1.25)
 }
 
 /** Returns the status change that records activity at time `at`, or undefined if that second is already stored. */

@@ -79,13 +79,14 @@ export function waitingStatus(lease: ClusterLease, position: number, cause: Leas
 
 export function boundStatus(observed: LeaseObserved, binding: LeaseBinding, now: number): LeaseStatus {
   const { lease, policy } = observed
-  const { message: _waiting, lastHeartbeat: _ofWait, ...before } = leaseStatusOf(lease)
+  const { message: _waiting, ...before } = leaseStatusOf(lease)
   const status: LeaseStatus = {
     ...before,
     phase: LeasePhase.Bound,
     clusterName: binding.instance.name,
     binding,
     boundAt: formatTimestamp(now),
+    lastHeartbeat: formatTimestamp(now),
     expiresAt: formatTimestamp(now + ttlOf(observed).ttlMs),
     queuePosition: 0,
     extensionsCount: 0,
@@ -95,8 +96,8 @@ export function boundStatus(observed: LeaseObserved, binding: LeaseBinding, now:
   const member = [instance, ...observed.instances].find((one) => one?.metadata.uid === binding.instance.uid)
   const url = member && memberUrl(member)
   if (url !== undefined) status.url = url
-  // A lease with an idle timeout always gets `lastHeartbeat`, so that a missing value shows that the field was lost.
-  if (lease.spec.idleTimeout !== undefined) status.lastHeartbeat = formatTimestamp(now)
+  const idleTimeout = lease.spec.idleTimeout === undefined ? observed.pool?.spec.idleTimeout : undefined
+  if (idleTimeout !== undefined) status.idleTimeout = idleTimeout
   const bound = withConditions(
     lease,
     status,
@@ -104,7 +105,7 @@ export function boundStatus(observed: LeaseObserved, binding: LeaseBinding, now:
     now,
   )
   // Whoever made a lease with kubectl can read its token from the Secret, so Kobe would not see it being collected.
-  if (!lease.spec.awaited || !isFromHttp(lease)) return bound
+  if (lease.spec.awaited === undefined || !isFromHttp(lease)) return bound
   const context = { generation: lease.metadata.generation, now }
   return { ...bound, conditions: withFindings(bound.conditions, [[ConditionType.Uncollected, UNCOLLECTED]], context) }
 }

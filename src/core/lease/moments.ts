@@ -6,7 +6,7 @@ import { plural } from '../../base/plural.ts'
 import { longestLifeMs } from '../access/ttl.ts'
 import { isAcknowledged, isOwedReceipt } from '../cleanup/receipt.ts'
 import { diagnosticsDue } from './diagnostics.ts'
-import { collectDeadline, idleDeadline } from './idle.ts'
+import { collectDeadline, idleDeadline, idleTimeoutOf } from './idle.ts'
 import { DEFAULT_MAX_EXTENSIONS, expiryOf, leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { queueDeadline } from './queue-deadline.ts'
@@ -78,7 +78,7 @@ function ofBound(observed: LeaseObserved): LeaseMoment[] {
     ...moment(
       'IdleTimeout',
       idleDeadline(observed),
-      `the lease is released unless it is used before (idleTimeout ${lease.spec.idleTimeout})`,
+      `the lease is released unless it is used before (idleTimeout ${idleTimeoutOf(lease)})`,
     ),
     ...moment('IdleTimeout', collectDeadline(observed), 'the lease is released unless its client collects it before'),
     ...moment('LatestEnd', left === 0 ? undefined : latest, 'no extension moves the end past this'),

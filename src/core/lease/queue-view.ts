@@ -2,6 +2,7 @@
  * Builds the view that the reconciles of a pool's queued leases share: the queue order, the assignment of members to
  * leases, and the list of members. Each part is computed once, on first use.
  */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -9,10 +10,11 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { once } from '../../base/once.ts'
 import { teamOf } from '../access/owner.ts'
 import { isGolden, type Member, toMember } from '../pool/member.ts'
+import { resolvePoolOptions } from '../pool/resolve-options.ts'
 import { SPEC_HASH_VERSION } from '../pool/spec-hash.ts'
 import { assign, createTally, type Limits } from './assign.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
-import { type LastServed, queueOrder } from './queue.ts'
+import { type LastServed, overdueUntil, queueOrder, type Shares } from './queue.ts'
 
 /**
  * How long a probe result stays valid. A member that passed a probe this recently is handed out without another, and
@@ -51,14 +53,21 @@ export interface QueueInput extends Limits {
   readonly candidates?: Iterable<Candidate>
   readonly probes: ReadonlyMap<string, LastProbe>
   readonly lastServed: LastServed
+  readonly heldBy?: Shares['heldBy']
   /** Reports whether a lease's client has been silent for too long. Such a lease gets no member, and goes to the back. */
   readonly isPassedOver?: (lease: ClusterLease) => boolean
 }
 
 /** Builds the view of a pool's queue. `now` is in epoch milliseconds. */
 export function viewQueue(input: QueueInput, now: number): QueueView {
-  const { pool, pending, probes, lastServed } = input
-  const parts = once(() => splitQueue(queueOrder(pending, lastServed), input))
+  const { pool, pending, probes, lastServed, heldBy } = input
+  const parts = once(() => {
+    const queueTimeoutMs = pool && resolvePoolOptions(pool.spec, 1).queueTimeoutMs
+    return splitQueue(
+      queueOrder(pending, lastServed, { heldBy, overdueUntil: overdueUntil(queueTimeoutMs, now) }),
+      input,
+    )
+  })
   const served = once(() => [...parts().within, ...parts().over])
   const over = once(() => new Set(parts().over.map(({ metadata }) => metadata.uid)))
   const places = once(

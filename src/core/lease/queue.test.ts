@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { aLease, SECOND, T0 } from '../../../test/support/fixtures/builders.ts'
 import { ownerOf, teamOf } from '../access/owner.ts'
-import { positionToRecord, queueOrder } from './queue.ts'
+import { overdueUntil, positionToRecord, queueOrder } from './queue.ts'
 
 const waiting = (name: string, requester: string, second = 0, priority = 50) =>
   aLease({ name, requester, createdAt: T0 + second * SECOND, spec: { priority } })
@@ -107,5 +107,34 @@ describe('teams', () => {
 
   test('are not joined by an identity of the same name', () => {
     expect(teamOf(waiting('a', 'shop'))).not.toBe(teamOf(of('shop', 'b', 'cart', 0)))
+  })
+})
+
+describe('shares', () => {
+  const queue = [
+    waiting('a1', 'alice', 0),
+    waiting('a2', 'alice', 1),
+    waiting('b1', 'bob', 600),
+    waiting('b2', 'bob', 601),
+    waiting('b3', 'bob', 602),
+  ]
+  const orderAt = (second: number, queueTimeoutMs?: number) =>
+    names(
+      queueOrder(queue, undefined, {
+        heldBy: ({ spec }) => (spec.requester.identity === 'alice' ? 2 : 0),
+        overdueUntil: overdueUntil(queueTimeoutMs, T0 + second * SECOND),
+      }),
+    )
+
+  test('the team that holds the fewest goes first, until it has caught up', () => {
+    expect(orderAt(700)).toEqual(['b1', 'b2', 'a1', 'b3', 'a2'])
+  })
+
+  test('a request goes before those after 15 minutes, or after half of its timeout', () => {
+    expect([orderAt(900)[0], orderAt(700, 1_400_000)[0]]).toEqual(['a1', 'a1'])
+  })
+
+  test('overdue requests take turns, so that an old backlog starves nobody', () => {
+    expect(orderAt(2_000)).toEqual(['a1', 'b1', 'a2', 'b2', 'b3'])
   })
 })

@@ -1,10 +1,12 @@
 /**
- * Orders a pool's Pending leases into its queue. Higher priority goes first. Within a priority, teams take turns with one
- * lease each, starting with the team that was served longest ago. A team's identities share its turns in the same way.
- * Remaining ties go to the older lease. At equal priority, a team that asks for 500 members therefore delays another by
- * at most one member per round, however many identities it has.
+ * Orders a pool's Pending leases into its queue. Higher priority goes first. Within a priority, the team that holds the
+ * fewest clusters goes first, so that long jobs win no larger share. Among equals, the team that was served longest ago
+ * goes first. A team's identities take turns with one lease each, and remaining ties go to the older lease.
+ *
+ * Overdue leases go before all others of their priority, because a job that holds one cluster would otherwise never get
+ * its second. Among those, teams take turns whatever they hold.
  */
-import { parseTimestamp } from '../../api/timestamp.ts'
+import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
@@ -81,26 +83,65 @@ const toWaiting = memoize(
   }),
 )
 
-export function queueOrder(pending: readonly ClusterLease[], lastServed: LastServed = new Map()): ClusterLease[] {
+/** What decides the order within a priority, apart from the turns. */
+export interface Shares {
+  /** Returns how many of the pool's clusters the team of a lease holds. */
+  readonly heldBy?: ((lease: ClusterLease) => number) | undefined
+  /** Leases that were created at this time or earlier are overdue. */
+  readonly overdueUntil?: string
+}
+
+const OVERDUE_AFTER_MS = 15 * 60_000
+
+export const overdueUntil = (queueTimeoutMs: number | undefined, now: number): string =>
+  formatTimestamp(now - Math.min(OVERDUE_AFTER_MS, (queueTimeoutMs ?? Number.POSITIVE_INFINITY) / 2))
+
+export function queueOrder(
+  pending: readonly ClusterLease[],
+  lastServed: LastServed = new Map(),
+  { heldBy, overdueUntil: until = '' }: Shares = {},
+): ClusterLease[] {
   const byPriority = Map.groupBy(pending.filter(isQueued).map(toWaiting), ({ priority }) => priority)
-  const withinTeam = (team: readonly Waiting[]): Waiting[] => inTurns(team, 'owner', lastServed, oldestFirst)
+  const lineUp = (team: readonly Waiting[]): Waiting[] => inTurns(team, 'owner', lastServed, { lineUp: oldestFirst })
+  function inShares(leases: readonly Waiting[]): Waiting[] {
+    const { overdue = [], others = [] } = Object.groupBy(leases, ({ lease }) =>
+      (lease.metadata.creationTimestamp ?? 'never') <= until ? 'overdue' : 'others',
+    )
+    const served = Map.groupBy(overdue, ({ team }) => team)
+    const firstTurn = ({ lease, team }: Waiting): number => (heldBy?.(lease) ?? 0) + (served.get(team)?.length ?? 0)
+    return [
+      ...inTurns(overdue, 'team', lastServed, { lineUp }),
+      ...inTurns(others, 'team', lastServed, { lineUp, firstTurn }),
+    ]
+  }
   return [...byPriority]
     .sort(([left], [right]) => right - left)
-    .flatMap(([, leases]) => inTurns(leases, 'team', lastServed, withinTeam))
+    .flatMap(([, leases]) => inShares(leases))
     .map(({ lease }) => lease)
 }
 
-/** Sorts leases into rounds, in each of which every party has one turn. `lineUp` orders the leases of one party. */
+interface Turns {
+  /** Orders the leases of one party. */
+  readonly lineUp: (leases: readonly Waiting[]) => Waiting[]
+  /** Returns how many rounds the party of a lease sits out. */
+  readonly firstTurn?: (waiting: Waiting) => number
+}
+
+/** Sorts leases into rounds, in each of which every party has one turn. */
 function inTurns(
   leases: readonly Waiting[],
   party: 'team' | 'owner',
   lastServed: LastServed,
-  lineUp: (leases: readonly Waiting[]) => Waiting[],
+  { lineUp, firstTurn }: Turns,
 ): Waiting[] {
   const rounds: { readonly waiting: Waiting; readonly servedAt: number }[][] = []
-  for (const [name, own] of Map.groupBy(leases, (waiting) => waiting[party])) {
+  const parties = Map.groupBy(leases, (waiting) => waiting[party])
+  if (parties.size === 1) return lineUp(leases)
+  for (const [name, own] of parties) {
     const servedAt = lastServed.get(name) ?? Number.NEGATIVE_INFINITY
-    for (const [turn, waiting] of lineUp(own).entries()) {
+    const first = (own[0] && firstTurn?.(own[0])) ?? 0
+    for (const [index, waiting] of lineUp(own).entries()) {
+      const turn = first + index
       rounds[turn] ??= []
       rounds[turn].push({ waiting, servedAt })
     }

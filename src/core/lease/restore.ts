@@ -2,11 +2,13 @@
  * Handles a bound lease whose status was edited back to Pending. Its kubeconfig is already in use, so the lease either
  * gets the same cluster back or ends. It never gets a different cluster behind the same kubeconfig.
  */
+
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { InstancePhase, LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { idleTimeoutOf } from './idle.ts'
 import { boundStatus, leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
@@ -46,7 +48,7 @@ function restoredStatus(
   const { expiresAt, extensionsCount } = leaseStatusOf(observed.lease)
   const status = { ...boundStatus(observed, binding, parseTimestamp(boundAt) ?? now), extensionsCount }
   if (expiresAt) status.expiresAt = expiresAt
-  if (observed.lease.spec.idleTimeout !== undefined) status.lastHeartbeat = formatTimestamp(now)
+  if (idleTimeoutOf(observed.lease) !== undefined) status.lastHeartbeat = formatTimestamp(now)
   return status
 }
 

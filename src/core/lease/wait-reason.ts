@@ -142,7 +142,7 @@ function sizeHint(context: WaitContext): string {
   const fields = sizeFields(pool.spec)
   return inBucket(context, 'leased').length + inBucket(context, 'creating').length >= options.ceiling
     ? `${fields.ceiling} limits the pool to ${options.ceiling}`
-    : `${fields.warm} keeps ${options.warm} Ready in advance`
+    : `${fields.warm} keeps ${Math.max(options.warm, pool.status?.forecast?.size ?? 0)} Ready in advance`
 }
 
 /** Explains the wait if outdated members are free, but the lease accepts only members of the current template. */

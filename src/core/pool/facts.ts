@@ -3,7 +3,7 @@
  * decisions of earlier rules in the same reconcile.
  */
 
-import type { ScheduleStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ForecastStatus, ScheduleStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import type { TrialStatus } from '../../api/v1alpha1/pool-revisions.ts'
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
@@ -25,6 +25,8 @@ export interface PoolFacts {
   readonly options: PoolOptions
   /** The state of the pool's schedule, if it has one. Its size is already part of `options`. */
   readonly schedule: ScheduleStatus | undefined
+  /** The forecast in force. It raises the target, but is no part of `options`, because floors and phases ignore it. */
+  readonly forecast: ForecastStatus | undefined
   /** The pool's members, except those that are built for a snapshot, which are in `snapshots.goldens`. */
   readonly members: readonly Member[]
   readonly snapshots: SnapshotFacts

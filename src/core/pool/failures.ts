@@ -7,10 +7,11 @@
  */
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
-import type { CreationFailure, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import type { CreationFailure, CreationLimit, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { nextLimit } from './creation-limit.ts'
 import type { Member } from './member.ts'
 import type { SpecHashState } from './observed.ts'
 import type { PoolOptions } from './resolve-options.ts'
@@ -30,12 +31,23 @@ export interface FailureAccount {
    */
   readonly nextAttemptAt?: number
   readonly lastReason?: string
+  readonly limit?: CreationLimit
 }
 
-type FailureStatus = Pick<PoolStatus, 'consecutiveFailures' | 'failures' | 'nextAttemptAt' | 'lastFailureReason'>
+type FailureStatus = Pick<
+  PoolStatus,
+  'consecutiveFailures' | 'failures' | 'nextAttemptAt' | 'lastFailureReason' | 'creationLimit'
+>
 
-export function failureStatus({ consecutive, records, nextAttemptAt, lastReason }: FailureAccount): FailureStatus {
+export function failureStatus({
+  consecutive,
+  records,
+  nextAttemptAt,
+  lastReason,
+  limit,
+}: FailureAccount): FailureStatus {
   return omitUndefined({
+    creationLimit: limit,
     consecutiveFailures: consecutive,
     failures: [...records],
     nextAttemptAt: nextAttemptAt === undefined ? undefined : formatTimestamp(nextAttemptAt),
@@ -46,29 +58,45 @@ export function failureStatus({ consecutive, records, nextAttemptAt, lastReason 
 interface FailureInput {
   readonly status: (FailureStatus & Pick<PoolStatus, 'currentSpecHash' | 'currentGates'>) | undefined
   readonly members: readonly Member[]
+  /** The members of all templates, which share the provider's quota. Default: `members`. */
+  readonly all?: readonly Member[]
   readonly options: PoolOptions
   readonly specHash: SpecHashState
   readonly now: number
 }
 
 export function accountFailures(input: FailureInput): FailureAccount {
-  const { status, members, options, now } = input
+  const { status, members, now } = input
   const before = status?.failures ?? []
   const known = new Set(before.map((record) => record.uid))
   const fresh = members
     .filter((member) => !known.has(member.uid) && member.restore === undefined)
     .flatMap((member) => failureOf(member, input))
-  const base = isReset(input, before) ? 0 : (status?.consecutiveFailures ?? 0)
-  const consecutive = base + fresh.length
+  const [isEdited, hasSucceeded] = [hasNewTemplate(input), hasSucceededSince(before, members)]
+  const consecutive = (isEdited || hasSucceeded ? 0 : (status?.consecutiveFailures ?? 0)) + fresh.length
+  const failed = new Set([...known, ...fresh.map(({ uid }) => uid)])
+  const limit =
+    status?.creationLimit || fresh.length > 0
+      ? nextLimit({
+          ...{ consecutive, hasFreshFailure: fresh.length > 0, hasSucceeded, now },
+          before: isEdited ? undefined : status?.creationLimit,
+          members: (input.all ?? members).filter(({ uid }) => !failed.has(uid)),
+        })
+      : undefined
   const records = keepRecords([...before, ...fresh], members, consecutive)
-  if (consecutive === 0) return { consecutive, records, fresh }
+  const account = omitUndefined<FailureAccount>({ consecutive, records, fresh, limit })
+  return consecutive === 0 ? account : withBackoff(account, input)
+}
+
+function withBackoff(account: FailureAccount, { status, options, now }: FailureInput): FailureAccount {
+  const { consecutive, fresh } = account
   const recorded = status?.nextAttemptAt === undefined ? undefined : parseTimestamp(status.nextAttemptAt)
   // The time is rounded up to a whole second, as it will be stored. This keeps the backoff from ending early, and gives
   // every reconcile the same time.
   const pausedUntil = Math.ceil((now + backoffMs(consecutive, options.backoff)) / 1000) * 1000
   const nextAttemptAt = fresh.length > 0 ? pausedUntil : (recorded ?? now)
   const lastReason = reasonText(fresh.at(-1)) ?? status?.lastFailureReason
-  return omitUndefined({ consecutive, records, fresh, nextAttemptAt, lastReason })
+  return omitUndefined({ ...account, nextAttemptAt, lastReason })
 }
 
 /**
@@ -111,14 +139,16 @@ export const lastKnownCause = ({ message }: Member): string => (message === unde
 export const timeoutReason = (member: Member): Reason =>
   member.activeBootstrap === undefined ? Reason.CreatingTimeout : Reason.BootstrapTimeout
 
-function isReset({ status, members, specHash }: FailureInput, records: readonly CreationFailure[]): boolean {
+function hasNewTemplate({ status, specHash }: FailureInput): boolean {
   const template = status?.currentSpecHash
-  if (
+  return (
     template !== undefined &&
     specHash.state === 'known' &&
     (template !== specHash.hash || hasNewGates(status, specHash))
   )
-    return true
+}
+
+function hasSucceededSince(records: readonly CreationFailure[], members: readonly Member[]): boolean {
   const lastFailure = Math.max(0, ...records.map((record) => parseTimestamp(record.at) ?? 0))
   // The member must have become Ready strictly after the last failure. The order within one second is unknown, and a
   // wrong reset would hide a failure.

@@ -5,11 +5,17 @@
  * pool in the same way, but does not try the current template.
  */
 
+import { parseTimestamp } from '../../api/timestamp.ts'
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { acceptsStale } from '../lease/candidates.ts'
 import { accountFailures, type FailureAccount } from './failures.ts'
 import type { Member } from './member.ts'
 import type { PoolObserved, UsableTemplate } from './observed.ts'
 import type { PoolOptions } from './resolve-options.ts'
 import type { MemberStamp } from './revisions/history.ts'
+import { currentRevision, type History, revisionOfMember, whyWithdrawn } from './revisions/history.ts'
 
 export interface Fallback {
   readonly revision: number
@@ -47,6 +53,32 @@ export function markFallback(
   })
 }
 
+/** Only a fallback or a pause creates a member of an outdated template after the current revision has begun. */
+const revisionBegan = (history: History | undefined): number =>
+  parseTimestamp(currentRevision(history)?.createdAt) ?? Number.POSITIVE_INFINITY
+
+/** Returns the earlier revision from which a member may be set up, also after the fallback that began it has ended. */
+export function refillRevisionOf(
+  { status: pool }: ClusterPool,
+  { metadata, status }: ClusterInstance,
+): number | undefined {
+  if (pool?.fallback !== undefined || status?.specHash === pool?.currentSpecHash) return pool?.fallback?.revision
+  const isOfFallback = (parseTimestamp(metadata.creationTimestamp) ?? 0) > revisionBegan(pool)
+  return isOfFallback ? revisionOfMember(pool, status)?.number : undefined
+}
+
+/** Returns the members with `isAwaited` set on as many of an ended fallback as the queue can use. */
+export function markAwaited(members: Member[], history: History, queued: readonly ClusterLease[]): Member[] {
+  if (queued.length === 0) return members
+  const since = revisionBegan(history)
+  const offered = members.filter((member) => member.drifted && !whyWithdrawn(history, member))
+  const begun = offered.filter(({ bucket, createdAt }) => bucket === 'creating' && createdAt > since)
+  if (begun.length === 0) return members
+  const wanted = queued.filter(acceptsStale).length - offered.filter(({ bucket }) => bucket === 'ready').length
+  const awaited = new Set(begun.sort((a, b) => a.index - b.index).slice(0, Math.max(0, wanted)))
+  return members.map((member) => (awaited.has(member) ? { ...member, isAwaited: true } : member))
+}
+
 export function gatherFallback(
   { pool }: PoolObserved,
   { revision, template }: Omit<Fallback, 'failures'>,
@@ -60,6 +92,7 @@ export function gatherFallback(
   const failures = accountFailures({
     status: before && { ...before, currentSpecHash: before.specHash },
     members: members.filter(({ fallback }) => fallback).map((member) => ({ ...member, drifted: false })),
+    all: members,
     specHash: { state: 'known', hash: template.hash, version: template.version },
     options,
     now,

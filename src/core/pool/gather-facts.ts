@@ -1,5 +1,6 @@
 /** Turns what is observed of a pool into the facts that its rules share. */
 
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -11,7 +12,7 @@ import { phaseOf } from '../lease/lease-state.ts'
 import { teamDemand } from '../lease/team-limit.ts'
 import type { PoolFacts } from './facts.ts'
 import { accountFailures } from './failures.ts'
-import { gatherFallback, markFallback } from './fallback.ts'
+import { gatherFallback, markAwaited, markFallback } from './fallback.ts'
 import { type Bucket, isGolden, type Member, toMember } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 import { markOldGates, proofOf } from './proof.ts'
@@ -42,12 +43,12 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   const schedule = scheduleOf(observed, stored, now)
   const options = optionsOf(observed, history, substitute, schedule?.size)
   const template = substitute?.template.state === 'usable' ? substitute.template : undefined
-  const members = template ? markFallback(stored, observed, template) : stored
-  const current = template ? members.filter(({ fallback }) => !fallback) : members
   const waiting = leases.filter(isWaiting)
   const chosen = chosenBy(waiting)
   const reserving = new Set(waiting.length === 0 ? [] : instances.filter(isLeased).map(leaseUidOf))
   const queued = waiting.filter(({ metadata, status }) => !status?.binding && !reserving.has(metadata.uid))
+  const members = template ? markFallback(stored, observed, template) : markAwaited(stored, history, queued)
+  const current = template ? members.filter(({ fallback }) => !fallback) : members
   const { offered = [], withdrawn = [] } = Object.groupBy(members, (member) =>
     member.bucket === 'ready' && whyWithdrawn(history, member) ? 'withdrawn' : 'offered',
   )
@@ -57,6 +58,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     now,
     options,
     schedule,
+    forecast: forecastOf(observed, now),
     members,
     snapshots: gatherSnapshots(observed, { members, options, now }),
     by,
@@ -65,7 +67,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     named: new Set(leases.flatMap((lease) => lease.status?.binding?.instance.uid ?? [])),
     queueLength: queued.length,
     queueDepth: teamDemand(pool, leases, queued),
-    failures: accountFailures({ status: pool.status, members: current, options, specHash, now }),
+    failures: accountFailures({ status: pool.status, members: current, all: members, options, specHash, now }),
     proof,
     history,
     substitute,
@@ -76,6 +78,13 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     unsupported: unsupportedParts(observed),
   }
   return { ...facts, trial: revisionTrialOf(facts) }
+}
+
+function forecastOf(
+  { pool: { spec, status }, forecast = status?.forecast }: PoolObserved,
+  now: number,
+): PoolFacts['forecast'] {
+  return spec.forecast !== undefined && now < (parseTimestamp(forecast?.validUntil) ?? 0) ? forecast : undefined
 }
 
 /**

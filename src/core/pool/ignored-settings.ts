@@ -1,8 +1,11 @@
 /** Finds the settings of a pool that have no effect. */
+
 import { parseDuration } from '../../api/duration.ts'
 import { type ClusterPool, DEFAULT_POOL_SIZE, type PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { memoize } from '../../base/memoize.ts'
 import type { Note } from '../plan.ts'
+import { isTimeZone } from '../weekly/time-zone.ts'
 import { ignoredSources } from './addon-notice.ts'
 import type { PoolFacts } from './facts.ts'
 import { unscheduledSizeField } from './limiting-setting.ts'
@@ -17,7 +20,7 @@ export function ignoredSettings({ observed, options }: PoolFacts): Note | undefi
   const { warm, ceiling } = resolvePoolOptions(spec, 1)
   if (warm > ceiling)
     parts.push(`${unscheduledSizeField(spec)} is ${warm}, but ${ceilingField(spec)} limits the pool to ${ceiling}`)
-  parts.push(...ignoredWindows(spec), ...changedSize(observed.pool))
+  parts.push(...ignoredWindows(spec), ...changedSize(observed.pool), ...ignoredForecast(spec))
   const overridden = (['maxClusters', 'queueTimeout', 'creatingTimeout'] as const).filter(
     (key) => options.scales && spec[key] !== undefined,
   )
@@ -27,10 +30,24 @@ export function ignoredSettings({ observed, options }: PoolFacts): Note | undefi
   return parts.length === 0 ? undefined : { reason: Reason.SpecIgnored, message: parts.join('; '), level: 'Warning' }
 }
 
+const ignoredForecast = memoize(({ forecast: { timeZone = 'UTC' } = { servedAtOnce: '' } }: PoolSpec): string[] =>
+  timeZone === 'UTC' || isTimeZone(timeZone)
+    ? []
+    : [`spec.forecast has no effect: its time zone ${timeZone} is unknown; use an IANA name such as Europe/Berlin`],
+)
+
 /** Returns a message for each duration that is too long to be used. The CRD's schema checks only a duration's format, not its length. */
-function overlongDurations({ ttl, queueTimeout, creatingTimeout, cleanupTimeout, scaling }: PoolSpec): string[] {
+function overlongDurations({
+  ttl,
+  idleTimeout,
+  queueTimeout,
+  creatingTimeout,
+  cleanupTimeout,
+  scaling,
+}: PoolSpec): string[] {
   const durations = {
     ttl,
+    idleTimeout,
     queueTimeout,
     creatingTimeout,
     cleanupTimeout,

@@ -20,10 +20,16 @@ export function limitingSetting(
 export const unscheduledSizeField = ({ scaling }: PoolSpec): string =>
   scaling === undefined ? 'spec.size' : 'spec.scaling.minReady'
 
+function warmField(spec: PoolSpec): string {
+  if (spec.forecast !== undefined) return 'spec.forecast'
+  return hasSchedule(spec) ? 'spec.schedule' : unscheduledSizeField(spec)
+}
+
 /** Returns the path of the spec field behind each setting, for use in messages. */
-export const sizeFields = (spec: PoolSpec): Record<SizeSetting | 'queueTimeoutMs', string> => ({
-  warm: hasSchedule(spec) ? 'spec.schedule' : unscheduledSizeField(spec),
+export const sizeFields = (spec: PoolSpec): Record<SizeSetting | 'queueTimeoutMs' | 'creatingTimeoutMs', string> => ({
+  warm: warmField(spec),
   ceiling: ceilingField(spec),
   maxConcurrentCreates: 'spec.maxConcurrentCreates',
   queueTimeoutMs: spec.scaling === undefined ? 'spec.queueTimeout' : 'spec.scaling.queueTimeout',
+  creatingTimeoutMs: spec.scaling === undefined ? 'spec.creatingTimeout' : 'spec.scaling.creatingTimeout',
 })

@@ -28,6 +28,8 @@ export interface Member {
   readonly drifted: boolean
   /** True if the member is built from the earlier template that the pool is refilled from during a fallback or a pause. */
   readonly fallback?: boolean
+  /** True if a fallback that has ended began the member, and a lease waits for it. It may finish although it is outdated. */
+  readonly isAwaited?: boolean
   /** True if the member became Ready under earlier readiness gates. It is set only until a member has passed the current gates. */
   readonly hasOldGates?: boolean
   /** True if the pool must write its spec hash to the member, because the member has none or has one from another algorithm version. */

@@ -221,7 +221,17 @@ function pendingSetup({ by }: PoolFacts): Note | undefined {
  * it causes a write to every lease in the queue.
  */
 function createsLimited(facts: PoolFacts): Note | undefined {
-  const { by, options, queueDepth } = facts
+  const {
+    by,
+    options,
+    queueDepth,
+    failures: { limit },
+  } = facts
+  if (limit?.state === 'Returned' && queueDepth > by.creating.length + by.ready.length)
+    return warning(
+      Reason.CreatesLimited,
+      `leases wait because new members keep failing once the pool has ${limit.size}, so it grows by one at a time; look for a quota at the provider, or lower ${ceilingField(facts.observed.pool.spec)}`,
+    )
   const taken = by.leased.length + by.quarantined.length
   const lastWithRoom = Math.min(queueDepth, options.ceiling - taken) - by.ready.length
   if (limitingSetting(options, lastWithRoom, taken) !== 'maxConcurrentCreates') return undefined

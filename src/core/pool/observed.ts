@@ -3,7 +3,7 @@
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool, PoolStatus, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, ForecastStatus, PoolStatus, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import type { JobResult, Revision } from '../../api/v1alpha1/pool-revisions.ts'
 import type { BackendSet } from '../instance/unmanaged.ts'
 import type { Build, StoredRecord } from './revisions/history.ts'
@@ -117,6 +117,8 @@ export interface PoolObserved extends CurrentTemplate {
   readonly leases: readonly ClusterLease[]
   readonly templates: StoredTemplates
   readonly reports?: LeaseReports | undefined
+  /** The forecast that this process has made. Without one, that of the status applies for as long as it is valid. */
+  readonly forecast?: ForecastStatus | undefined
   /** The names of the pool's BootstrapConfigs that run a Job. If absent, all are assumed to run one. */
   readonly bootstrapJobs?: ReadonlySet<string>
   /** The settings of the template that the backend does not support, each with its path and a description. */

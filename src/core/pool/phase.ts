@@ -6,12 +6,10 @@
 
 import { PoolPhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { FAILING_AFTER } from './creation-limit.ts'
 import type { PartialPlan, PoolFacts } from './facts.ts'
 import { cannotCreate } from './notice.ts'
 import { inBackoff } from './rules/backoff.ts'
-
-/** After this many consecutive creation failures, a pool without a usable member is Failing. */
-export const FAILING_AFTER = 3
 
 export function poolPhase(facts: PoolFacts, planned: PartialPlan, upgrading: boolean): PoolPhase {
   const { by, members, options, queueDepth, observed } = facts
@@ -20,7 +18,8 @@ export function poolPhase(facts: PoolFacts, planned: PartialPlan, upgrading: boo
   if (isFailing(facts, planned, upgrading)) return PoolPhase.Failing
   if (inBackoff(facts)) return PoolPhase.Backoff
   if (members.length === 0 && options.warm === 0 && queueDepth === 0) return PoolPhase.Idle
-  if (!upgrading && isScalingDown(facts, planned)) return PoolPhase.ScalingDown
+  // A forecast rises and falls all day, which is no change of the pool's state.
+  if (!upgrading && facts.forecast === undefined && isScalingDown(facts, planned)) return PoolPhase.ScalingDown
   return isWhole(facts, upgrading) ? PoolPhase.Healthy : PoolPhase.ScalingUp
 }
 

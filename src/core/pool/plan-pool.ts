@@ -13,6 +13,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note, Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
 import type { PoolAction } from './action.ts'
+import { limitEndsAt } from './creation-limit.ts'
 import {
   addOutcome,
   EMPTY_PLAN,
@@ -79,6 +80,9 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
     facts.trial?.deadline,
     parseTimestamp(facts.schedule?.nextChangeAt),
     parseTimestamp(facts.schedule?.fillingFor),
+    parseTimestamp(facts.forecast?.validUntil),
+    limitEndsAt(facts.failures.limit),
+    limitEndsAt(facts.fallback?.failures.limit),
     ...removalDeadlines(facts),
     ...startDeadlines(facts),
   ])

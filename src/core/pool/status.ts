@@ -35,6 +35,7 @@ export function poolStatus(facts: PoolFacts, planned: PartialPlan, notice: Note 
     queueDepth: queueLength,
     warmTarget: target.total,
     schedule: facts.schedule,
+    forecast: facts.forecast,
     overriddenSize: overriddenSize(pool),
     drifted: driftedCount(facts),
     // Keep the last known hash while it cannot be computed; clearing it would look like a template change.

@@ -7,6 +7,7 @@ import { awaitsResume, type PartialPlan, type PoolFacts, remaining } from './fac
 import { isOfCurrentRevision } from './member.ts'
 
 export interface Target {
+  /** The pool's own size, or the forecast if that is larger. */
   readonly warm: number
   /** The number of extra members to keep while outdated Ready members remain. */
   readonly surge: number
@@ -27,11 +28,13 @@ export interface Target {
 export function targetOf(facts: PoolFacts, planned: PartialPlan): Target {
   const { options, queueDepth, by, claimed, fallback } = facts
   const ready = remaining(by.ready, planned).filter((member) => !claimed.has(member.uid))
-  const creating = remaining(by.creating, planned).filter((member) => (fallback ? member.fallback : !member.drifted))
+  const creating = remaining(by.creating, planned).filter((member) =>
+    fallback ? member.fallback : !member.drifted || member.isAwaited,
+  )
   const drifted = ready.filter((member) => member.drifted).length
   const surge = options.maxRecycling === 0 || fallback ? 0 : Math.min(options.maxSurge, drifted)
   const demand = outrunDemand(facts, ready.length)
-  const { warm } = options
+  const warm = Math.max(options.warm, facts.forecast?.size ?? 0)
   return {
     warm,
     surge,

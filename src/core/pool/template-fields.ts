@@ -31,6 +31,8 @@ const EFFECTS = {
   maxClusters: 'neither',
   scaling: 'neither',
   schedule: 'neither',
+  forecast: 'neither',
+  idleTimeout: 'neither',
   maxConcurrentCreates: 'neither',
   ttl: 'neither',
   maxTtl: 'neither',

@@ -1,11 +1,13 @@
 /** Computes from a pool's usage record how well the pool has served its leases. Times are epoch seconds. */
-import type { LeaseEntry, UsageRecord } from './record.ts'
-
-/**
- * The longest wait that counts as being served at once. Timestamps have only whole seconds, so even a lease that got a
- * Ready member can seem to have waited one second.
- */
-export const AT_ONCE_SECONDS = 1
+import {
+  AT_ONCE_SECONDS,
+  type LeaseEntry,
+  type MemberEntry,
+  type UsageRecord,
+  WASTES,
+  type Waste,
+  waitOf,
+} from './record.ts'
 
 export interface Service {
   readonly servedAtOnce: number
@@ -27,15 +29,14 @@ export interface Interval {
 export const percentile = (values: readonly number[], share: number): number =>
   Float64Array.from(values).sort()[Math.ceil(values.length * share) - 1] ?? 0
 
+const toHours = (seconds: number): number => Math.round(seconds / 360) / 10
+
 export const serviceOf = (waits: readonly number[], timedOut: number, idleSeconds: number): Service => ({
   servedAtOnce: waits.filter((seconds) => seconds <= AT_ONCE_SECONDS).length,
   timedOut,
   waitSeconds: { median: percentile(waits, 0.5), p95: percentile(waits, 0.95), longest: percentile(waits, 1) },
-  idleHours: Math.round(idleSeconds / 360) / 10,
+  idleHours: toHours(idleSeconds),
 })
-
-export const waitOf = ({ createdAt, boundAt, endedAt }: LeaseEntry, now: number): number =>
-  Math.max(0, (boundAt ?? endedAt ?? now) - createdAt)
 
 /**
  * Returns the leases that were created during the recorded period. Older leases are in the record only because they
@@ -46,9 +47,21 @@ export const requestedLeases = ({ leases, since }: UsageRecord): LeaseEntry[] =>
 
 export const idleSecondsIn = ({ members }: UsageRecord, from: number, to: number): number =>
   members.reduce(
-    (sum, { readyAt, endedAt = to }) => sum + Math.max(0, Math.min(to, endedAt) - Math.max(from, readyAt)),
+    (sum, { readyAt = to, endedAt = to }) => sum + Math.max(0, Math.min(to, endedAt) - Math.max(from, readyAt)),
     0,
   )
+
+/** Returns how long a member was being created. */
+export const startSecondsOf = ({ createdAt, readyAt, endedAt = createdAt }: MemberEntry): number =>
+  (readyAt ?? endedAt) - createdAt
+
+/** Returns the members that were thrown away without a lease, and the hours that their creation took. */
+export const wasteIn = ({ members }: UsageRecord): { cause: Waste; members: number; hours: number }[] =>
+  WASTES.flatMap((cause) => {
+    const own = members.filter(({ waste }) => waste === cause)
+    const seconds = own.reduce((sum, member) => sum + startSecondsOf(member), 0)
+    return own.length === 0 ? [] : { cause, members: own.length, hours: toHours(seconds) }
+  })
 
 const MAX_INTERVALS = 96
 

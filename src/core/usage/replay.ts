@@ -19,7 +19,7 @@ export interface Demand {
   readonly heldUntil: readonly number[]
   readonly startSeconds: number
   readonly recycleSeconds: number
-  /** The sizes that the pool's schedule puts in force, in order. They replace the `warm` of the settings. */
+  /** The sizes that the pool's schedule or forecast puts in force, in order. They replace the `warm` of the settings. */
   readonly sizes?: readonly { readonly from: number; readonly size: number }[]
 }
 
@@ -28,6 +28,8 @@ export interface Prediction {
   readonly waits: readonly number[]
   readonly timedOut: number
   readonly idleSeconds: number
+  /** The members that were removed as surplus, without a lease. */
+  readonly neverLeased: number
 }
 
 const NEVER = Number.POSITIVE_INFINITY
@@ -75,7 +77,13 @@ export function replay(
   let head = 0
   let tail = 0
   let idleSeconds = 0
-  const warmAt = (now: number): number => sizes.findLast((change) => change.from <= now)?.size ?? options.warm
+  let neverLeased = 0
+  // The sizes before this index have come into force.
+  let change = 0
+  function warmAt(now: number): number {
+    while ((sizes[change]?.from ?? NEVER) <= now) change += 1
+    return sizes[change - 1]?.size ?? options.warm
+  }
   const arrival = (index: number): number => jobs[index]?.at ?? NEVER
 
   function serve(now: number): void {
@@ -96,7 +104,9 @@ export function replay(
     const target = warmAt(now) + tail - head + (ready.size > scaleUpThreshold ? 0 : recentlyLeased.size)
     const room = Math.min(target - ready.size, ceiling - used.size - ready.size, maxConcurrentCreates)
     creating.add(now + startSeconds, room - creating.size)
-    used.add(now + recycleSeconds, ready.take(now - surplusSeconds, ready.size - target))
+    const surplus = ready.take(now - surplusSeconds, ready.size - target)
+    used.add(now + recycleSeconds, surplus)
+    neverLeased += surplus
     return ready.size > target ? ready.first + surplusSeconds : NEVER
   }
 
@@ -107,7 +117,7 @@ export function replay(
     serve(now)
     const next = Math.min(
       scale(now),
-      sizes.find((change) => change.from > now)?.from ?? NEVER,
+      sizes[change]?.from ?? NEVER,
       arrival(tail),
       arrival(head) + timeout,
       creating.first,
@@ -117,5 +127,5 @@ export function replay(
     idleSeconds += ready.size * Math.max(0, Math.min(next, to) - now)
     now = Math.max(next, now + 1)
   }
-  return { waits, timedOut: jobs.length - waits.length, idleSeconds }
+  return { waits, timedOut: jobs.length - waits.length, idleSeconds, neverLeased }
 }

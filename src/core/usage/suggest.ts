@@ -1,20 +1,17 @@
-/**
- * Suggests size settings for a pool. Long waits must show both in the usage record and in a replay with the current
- * settings. So nothing is suggested for waits that no size would have prevented, or that a later change of the settings
- * has already fixed.
- */
-import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { SizeSetting } from '../pool/limiting-setting.ts'
 import type { PoolOptions } from '../pool/resolve-options.ts'
-import { AT_ONCE_SECONDS, percentile, requestedLeases, type Service, serviceOf, waitOf } from './figures.ts'
-import type { UsageRecord } from './record.ts'
+import { percentile, requestedLeases, type Service, serviceOf } from './figures.ts'
+import { outlastsTimeout, sizeOfFailures } from './limits.ts'
+import { arrivalOf, type UsageRecord, waitOf } from './record.ts'
 import { type Demand, replay } from './replay.ts'
 
-export const SIZING_GOALS = ['ShorterQueue', 'ServeAtOnce', 'FewerIdle'] as const
+export const SIZING_GOALS = ['LongerTimeout', 'ShorterQueue', 'ServeAtOnce', 'FewerIdle'] as const
 
 export interface Suggestion {
   readonly goal: (typeof SIZING_GOALS)[number]
   readonly options: PoolOptions
+  /** Whether it turns the forecast on. */
+  readonly addsForecast?: true
   readonly predicted: Service
 }
 
@@ -22,17 +19,16 @@ export interface Suggestion {
 const SHORT_WAIT_SECONDS = 10
 /** The share of leases that may wait longer than a member takes to start. */
 const TOLERATED_DELAYS = 0.05
-/**
- * The share of leases that are served promptly. More warm members are suggested below `tolerated`, and the suggestion
- * is sized to reach `aim`. The difference keeps a pool that has followed one suggestion from getting another a day
- * later.
- */
-const AT_ONCE_SHARE = { tolerated: 0.8, aim: 0.9 }
-/**
- * The least data that a suggestion about warm members needs: a number of leases and, for shrinking, a recorded period.
- * Fewer leases say too little, and a shorter period may have missed the busy hours.
- */
-const EVIDENCE = { leases: 20, secondsToShrink: 20 * 3600 }
+/** Below this share of leases that are served promptly, a forecast is suggested. */
+const TOLERATED_SHARE = 0.8
+/** How much more of the leases a forecast must have served at once. With less, it has too little history to be worth suggesting. */
+const MIN_GAIN = 0.1
+/** The share that a smaller pool must still serve at once. It is above the tolerated one, so that one suggestion does not call for the next. */
+const KEPT_SHARE = 0.85
+/** Fewer leases say too little about the warm members that a pool needs. */
+const MIN_LEASES = 20
+/** A member that has timed out may have needed any longer time, so the suggested timeout leaves much room. */
+const TIMEOUT_FACTOR = { suggested: 3, assumedStart: 1.25 }
 /**
  * The factor by which a suggested member limit exceeds the computed need. The margin is there because it is unknown how
  * long the leases that timed out would have been held.
@@ -42,19 +38,15 @@ const CEILING_HEADROOM = 1.25
 const ASSUMED_HOLD_SECONDS = 600
 const UNLIMITED = { ceiling: Number.POSITIVE_INFINITY, maxConcurrentCreates: Number.POSITIVE_INFINITY }
 
-const NOT_FOR_MEMBERS: ReadonlySet<unknown> = new Set([Reason.QuotaReached, Reason.NotAllowed, Reason.TeamLimit])
-
-/** Converts a usage record into the input of a replay. It returns undefined if no member has become Ready. */
-export function demandOf(record: UsageRecord, now: number): Demand | undefined {
+/** Converts a usage record into the input of a replay. */
+export function demandOf(record: UsageRecord, now: number, startSeconds: number): Demand {
   const { members, leases, since } = record
-  if (members.length === 0) return undefined
   const held = leases.flatMap(({ boundAt, endedAt = now }) => (boundAt === undefined ? [] : endedAt - boundAt))
   const usual = held.length === 0 ? ASSUMED_HOLD_SECONDS : percentile(held, 0.5)
   const jobs = leases.flatMap((lease) => {
-    const { createdAt, boundAt, endedAt = now + usual, cause } = lease
-    // A lease that waited because of its AccessPolicy or its team was not waiting for a member, so it counts as arriving when it was bound.
-    const at = NOT_FOR_MEMBERS.has(cause) ? boundAt : createdAt
-    if (at === undefined || (boundAt === undefined && waitOf(lease, now) <= AT_ONCE_SECONDS)) return []
+    const { boundAt, endedAt = now + usual } = lease
+    const at = arrivalOf(lease, now)
+    if (at === undefined) return []
     return { at, seconds: boundAt === undefined ? usual : endedAt - boundAt }
   })
   return {
@@ -62,13 +54,7 @@ export function demandOf(record: UsageRecord, now: number): Demand | undefined {
     to: now,
     jobs: jobs.filter(({ at }) => at >= since).sort((a, b) => a.at - b.at),
     heldUntil: jobs.filter(({ at }) => at < since).map(({ at, seconds }) => at + seconds),
-    startSeconds: Math.max(
-      1,
-      percentile(
-        members.map(({ createdAt, readyAt }) => readyAt - createdAt),
-        0.5,
-      ),
-    ),
+    startSeconds,
     recycleSeconds: percentile(
       members.flatMap(({ recycleSeconds }) => recycleSeconds ?? []),
       0.5,
@@ -76,7 +62,7 @@ export function demandOf(record: UsageRecord, now: number): Demand | undefined {
   }
 }
 
-function predict(demand: Demand, options: PoolOptions): Service {
+export function predict(demand: Demand, options: PoolOptions): Service {
   const { waits, timedOut, idleSeconds } = replay(demand, options)
   return serviceOf(waits, timedOut, idleSeconds)
 }
@@ -101,28 +87,47 @@ function lowest(
   return high
 }
 
-/**
- * Raises the pool's limits until no lease waits much longer than a member takes to start, and at least `atOnce` leases
- * do not wait at all.
- */
-function withRoom(demand: Demand, current: PoolOptions, atOnce = 0): PoolOptions {
+/** Raises the pool's limits until no lease waits much longer than a member takes to start, but not beyond `most` members. */
+function withRoom(demand: Demand, current: PoolOptions, most: number): PoolOptions {
   const longest = demand.startSeconds + SHORT_WAIT_SECONDS
   const isTooShort = (current.queueTimeoutMs ?? Number.POSITIVE_INFINITY) <= demand.startSeconds * 1000
   const options = isTooShort ? { ...current, queueTimeoutMs: Math.ceil(longest / 30) * 60_000 } : current
-  const isEnough = ({ timedOut, waitSeconds, servedAtOnce }: Service): boolean =>
-    timedOut === 0 && waitSeconds.longest <= longest && servedAtOnce >= atOnce
+  const isEnough = ({ timedOut, waitSeconds }: Service): boolean => timedOut === 0 && waitSeconds.longest <= longest
   const needed = lowest(
     demand,
     { ...options, ...UNLIMITED, ceiling: Math.max(options.ceiling, options.warm) },
     'ceiling',
     isEnough,
   )
-  const roomy = { ...options, ceiling: needed > options.ceiling ? Math.ceil(needed * CEILING_HEADROOM) : needed }
-  return { ...roomy, maxConcurrentCreates: lowest(demand, roomy, 'maxConcurrentCreates', isEnough) }
+  const within = (setting: SizeSetting, value: number): number => Math.max(options[setting], Math.min(value, most))
+  const ceiling = needed > options.ceiling ? Math.ceil(needed * CEILING_HEADROOM) : needed
+  const creates = lowest(demand, { ...options, ceiling }, 'maxConcurrentCreates', isEnough)
+  return {
+    ...options,
+    ceiling: within('ceiling', ceiling),
+    maxConcurrentCreates: within('maxConcurrentCreates', creates),
+  }
 }
 
-/** Returns the suggested settings for a pool. The suggestions are alternatives, with the cheapest first. */
-export function suggest(record: UsageRecord, demand: Demand, options: PoolOptions): Suggestion[] {
+/** Returns the only suggestion for a pool whose members outlast their timeout. Their start time is unknown, so any size would be a guess. */
+export function suggestTimeout(record: UsageRecord, now: number, options: PoolOptions): Suggestion | undefined {
+  const seconds = options.creatingTimeoutMs / 1000
+  if (!outlastsTimeout(record, seconds)) return undefined
+  const next = { ...options, creatingTimeoutMs: options.creatingTimeoutMs * TIMEOUT_FACTOR.suggested }
+  const demand = demandOf(record, now, Math.round(seconds * TIMEOUT_FACTOR.assumedStart))
+  return { goal: 'LongerTimeout', options: next, predicted: predict(demand, next) }
+}
+
+/** Returns the demand with the sizes that a forecast would have put in force under these settings. */
+export type WithForecast = (options: PoolOptions) => Demand
+
+/** Returns the suggested settings for a pool, as alternatives with the cheapest first. A pool that has a forecast has no `withForecast`. */
+export function suggest(
+  record: UsageRecord,
+  demand: Demand,
+  options: PoolOptions,
+  withForecast?: WithForecast,
+): Suggestion[] {
   const leases = requestedLeases(record)
   const recorded = leases.map((lease) => waitOf(lease, demand.to))
   const replayed = replay(demand, options)
@@ -130,35 +135,32 @@ export function suggest(record: UsageRecord, demand: Demand, options: PoolOption
     const over = (waits: readonly number[]): number => waits.filter((wait) => wait > seconds).length
     return Math.min(over(recorded), over(replayed.waits) + replayed.timedOut) / leases.length
   }
-  const found: Suggestion[] = []
-  const offer = (goal: Suggestion['goal'], next: PoolOptions | undefined): void => {
-    const known = [options, ...found.map((one) => one.options)].map((one) => JSON.stringify(one))
-    if (next !== undefined && !known.includes(JSON.stringify(next)))
-      found.push({ goal, options: next, predicted: predict(demand, next) })
-  }
-  if (leases.some(({ timedOut }) => timedOut) || shareOver(demand.startSeconds + SHORT_WAIT_SECONDS) > TOLERATED_DELAYS)
-    offer('ShorterQueue', withRoom(demand, options))
-  // One number of warm members cannot replace a schedule, so such a pool gets suggestions only for its limits.
-  if (demand.jobs.length < EVIDENCE.leases || demand.sizes !== undefined) return found
-  if (shareOver(SHORT_WAIT_SECONDS) > 1 - AT_ONCE_SHARE.tolerated) offer('ServeAtOnce', warmer(demand, options))
-  if (found.length === 0) offer('FewerIdle', leaner(demand, options))
-  return found
+  const isQueueLong =
+    leases.some(({ timedOut }) => timedOut) || shareOver(demand.startSeconds + SHORT_WAIT_SECONDS) > TOLERATED_DELAYS
+  const roomy = isQueueLong
+    ? withRoom(demand, options, sizeOfFailures(record, demand.to) ?? Number.POSITIVE_INFINITY)
+    : options
+  const isRoomier = JSON.stringify(roomy) !== JSON.stringify(options)
+  const found: Suggestion[] = isRoomier
+    ? [{ goal: 'ShorterQueue', options: roomy, predicted: predict(demand, roomy) }]
+    : []
+  if (withForecast === undefined || demand.jobs.length < MIN_LEASES) return found
+  if (shareOver(SHORT_WAIT_SECONDS) > 1 - TOLERATED_SHARE) return [...found, ...warmer(demand, roomy, withForecast)]
+  return isRoomier ? found : leaner(demand, options, withForecast)
 }
 
-function warmer(demand: Demand, options: PoolOptions): PoolOptions {
-  const aim = demand.jobs.length * AT_ONCE_SHARE.aim
-  const warm = lowest(demand, { ...options, ...UNLIMITED }, 'warm', ({ servedAtOnce }) => servedAtOnce >= aim)
-  return withRoom(demand, { ...options, warm }, aim)
+function warmer(demand: Demand, options: PoolOptions, withForecast: WithForecast): Suggestion[] {
+  const predicted = predict(withForecast(options), options)
+  const gain = (predicted.servedAtOnce - predict(demand, options).servedAtOnce) / demand.jobs.length
+  return gain >= MIN_GAIN ? [{ goal: 'ServeAtOnce', options, addsForecast: true, predicted }] : []
 }
 
-/**
- * Returns settings with fewer warm members, or undefined unless fewer than half of the current number would have served
- * the leases as well.
- */
-function leaner(demand: Demand, options: PoolOptions): PoolOptions | undefined {
-  if (demand.to - demand.from < EVIDENCE.secondsToShrink) return undefined
-  const now = predict(demand, options)
-  const isAsGood = ({ servedAtOnce, timedOut }: Service): boolean => timedOut === 0 && servedAtOnce >= now.servedAtOnce
-  const warm = lowest(demand, { ...options, warm: 1 }, 'warm', isAsGood)
-  return warm < options.warm / 2 ? { ...options, warm } : undefined
+/** Suggests a size of one with a forecast, if that would have halved the idle time. A schedule knows what history cannot, so it stays. */
+function leaner(demand: Demand, current: PoolOptions, withForecast: WithForecast): Suggestion[] {
+  if (current.warm <= 1 || demand.sizes !== undefined) return []
+  const options = { ...current, warm: 1 }
+  const predicted = predict(withForecast(options), options)
+  const servesWell = predicted.timedOut === 0 && predicted.servedAtOnce >= demand.jobs.length * KEPT_SHARE
+  const isLeaner = predicted.idleHours < predict(demand, current).idleHours / 2
+  return servesWell && isLeaner ? [{ goal: 'FewerIdle', options, addsForecast: true, predicted }] : []
 }

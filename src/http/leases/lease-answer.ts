@@ -16,7 +16,7 @@ import type { LeaseDetail } from './lease-schema.ts'
 import type { LeaseServices } from './lease-services.ts'
 import { leaseDetail } from './lease-view.ts'
 import { rightError } from './require-right.ts'
-import { waitingView } from './waiting-view.ts'
+import { waitingViewFor } from './waiting-view.ts'
 
 /**
  * Returns the response for one lease, with which its holder collects the cluster.
@@ -33,7 +33,7 @@ export async function leaseAnswer(
   // wait of a client that has died meanwhile is answered too, but collects nothing.
   const collects = isUncollected(found) && hasRight(principal, 'kubeconfig', found) && !request.socket.destroyed
   const lease = collects ? await writes.collect(found) : found
-  const detail = shownTo(principal, lease, leaseDetail(lease, waitingView(services, lease)))
+  const detail = shownTo(principal, lease, leaseDetail(lease, waitingViewFor(services, lease, principal)))
   const withheld = rightError(principal, 'kubeconfig', leaseFacts(lease))
   if (withheld !== undefined) return { ...detail, kubeconfig_withheld: withheld.details.detail ?? withheld.message }
   if (usableUntil(lease, deps.clock.now()) === undefined) return detail

@@ -146,6 +146,12 @@ const waitingFields = {
     Type.Integer({ description: 'While Pending: estimated remaining wait, if known.', minimum: 1 }),
   ),
   estimate_basis: optional(EstimateBasis),
+  waits_for: optional(
+    array(
+      "The leases that use up its team's limit, as far as you may view them. Lists leave it out.",
+      text('The ID of a lease.'),
+    ),
+  ),
   queue_timeout_seconds: optional(count("While Pending: seconds until the pool's queueTimeout expires the request.")),
 }
 

@@ -1,7 +1,6 @@
 /**
- * Records proxied traffic as activity of leases that have an `idleTimeout`, and open waits as activity of awaited
- * requests. Each use is only noted in memory. It
- * is written to the lease's `lastHeartbeat` in the background, in a cycle of these steps:
+ * Records proxied traffic as activity of leases, and open waits as activity of awaited requests. Each use is only noted
+ * in memory. It is written to the lease's `lastHeartbeat` in the background, in a cycle of these steps:
  * - Pause: while the stored activity is recent, new requests and open streams cause no write.
  * - Store: one write records the latest use. Activity that any replica stores starts the next pause.
  * - Retry: a write that fails or times out is repeated for as long as the lease is active.
@@ -121,7 +120,7 @@ class UsedLease {
     const { store, writes, log } = this.#deps
     const lease = store.peek(this.#name)
     const at = this.#lastUnstoredUse()
-    if (lease === undefined || idleTimeoutMs(lease) === undefined || at === undefined) return
+    if (lease === undefined || recordPauseMs(lease, 'us', 0) === undefined || at === undefined) return
     await writes
       .use(lease, at)
       .catch((err: unknown) => log.warn({ lease: this.#name, err }, 'the last use of a lease cannot be stored'))

@@ -2,9 +2,11 @@
  * Converts a ClusterLease to its API response. Field names are in snake_case, each field has one spelling, and absent
  * fields are omitted rather than null.
  */
+
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { idleTimeoutOf } from '../../core/lease/idle.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
 import { whyEnded, whyNotReady } from '../../core/lease/trouble.ts'
 import type { HttpDeps } from '../deps.ts'
@@ -21,7 +23,7 @@ export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waiting
     cluster_name: status?.clusterName,
     url: status?.url,
     expires_at: status?.expiresAt,
-    idle_timeout: status?.keptAt ? undefined : spec.idleTimeout,
+    idle_timeout: status?.keptAt ? undefined : idleTimeoutOf(lease),
     kept_at: status?.keptAt,
     last_heartbeat: status?.lastHeartbeat,
     queue_position: status?.queuePosition || undefined,
@@ -65,6 +67,7 @@ export interface WaitingView {
   ready?: boolean
   reason?: string
   message?: string
+  waits_for?: string[]
   estimate_seconds?: number
   queue_timeout_seconds?: number
   estimate_basis?: NonNullable<LeaseSummary['estimate_basis']>

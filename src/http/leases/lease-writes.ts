@@ -154,7 +154,7 @@ function withJob(
 
 async function withdrawPromise({ client, store }: LeaseWritesDeps, lease: ClusterLease): Promise<ClusterLease> {
   if (!lease.spec.awaited) return lease
-  const body = { metadata: fenceOf(lease), spec: { awaited: null } }
+  const body = { metadata: fenceOf(lease), spec: { awaited: false } }
   const written = await client.patch(CLUSTER_LEASES, refOf(lease), { type: 'merge', body })
   store.wrote(written)
   return written

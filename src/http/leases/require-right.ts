@@ -68,11 +68,11 @@ export function rightError(principal: Principal, right: LeaseRight, lease: Lease
 
 /** Throws unless the caller may list other callers' leases. */
 export function requireView({ rule }: Principal): void {
-  if (!rule.leases?.includes('view')) throw forbidden(lacks('view'))
+  if (!rule.leases?.includes('view') && !rule.teamLeases?.includes('view')) throw forbidden(lacks('view'))
 }
 
 const lacks = (verb: LeaseVerb): string =>
-  `Your AccessPolicy rule does not list \`${verb}\` under \`leases\`; ask an administrator to add it`
+  `Your AccessPolicy rule does not list \`${verb}\` under \`leases\`; ask an administrator to add it${verb === 'view' || verb === 'release' ? ', or to add it under `teamLeases` for the leases of your own team' : ''}`
 
 const forbidden = (detail: string): ApiError => new ApiError('leases_forbidden', { detail, field: 'authorization' })
 

@@ -4,6 +4,10 @@ import { isUnobserved } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { someOf } from '../../base/some-of.ts'
+import { hasRight } from '../../core/access/lease-rights.ts'
+import { teamOf } from '../../core/access/owner.ts'
+import type { Principal } from '../../core/access/principal.ts'
 import { type Estimate, estimateWait, type Outlook } from '../../core/lease/estimate.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
 import { queueTimeoutAt } from '../../core/lease/queue-deadline.ts'
@@ -31,6 +35,24 @@ export function waitingView(
     estimate_basis: estimate?.basis,
     queue_timeout_seconds: timeoutAt === undefined ? undefined : Math.max(0, Math.ceil((timeoutAt - now) / 1000)),
   })
+}
+
+/** Returns the view for the answer about one lease. If its team's limit holds it, that names the leases in its way which the caller may see. */
+export function waitingViewFor(services: LeaseServices, lease: ClusterLease, principal: Principal): WaitingView {
+  const view = waitingView(services, lease)
+  if (view.reason !== Reason.TeamLimit || phaseOf(lease) !== 'Pending') return view
+  const holders = services.store
+    .ofPool(lease.spec.poolRef)
+    .filter(
+      (other) => phaseOf(other) === 'Bound' && teamOf(other) === teamOf(lease) && hasRight(principal, 'state', other),
+    )
+  if (holders.length === 0) return view
+  const names = holders.map(({ metadata, spec }) => `${metadata.name} (${spec.requester.identity})`)
+  return {
+    ...view,
+    message: `${view.message}; it waits for ${someOf(names)}`,
+    waits_for: holders.map(({ metadata }) => metadata.name),
+  }
 }
 
 /**

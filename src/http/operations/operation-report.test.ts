@@ -108,7 +108,7 @@ test.each([
   expect(JSON.stringify(api.all(CONFIG_MAPS)).length).toBeLessThan(1 << 20)
   const { nodes, holds, omissions } = operationReport(
     operation(),
-    await readRecord(api.client(), timelineOf(operation())),
+    (await readRecord<Timeline>(api.client(), timelineOf(operation()))) ?? undefined,
     0,
   )
   expect([nodes.length === names.length, holds.length]).toEqual([isWhole, 300])

@@ -5,7 +5,7 @@ import { choice, object, optional, text } from '../../api/field.ts'
 import { SPEC_SOURCES } from '../../core/pool/spec-hash.ts'
 import { NoteView } from '../server/note-schema.ts'
 import { array } from '../server/schema.ts'
-import { NoticeView, ScheduleView } from './pool-schema.ts'
+import { ForecastView, NoticeView, ScheduleView } from './pool-schema.ts'
 
 const source = (description: string) => choice(SPEC_SOURCES, description)
 
@@ -44,6 +44,7 @@ export const PoolExplanation = object(
     ),
     notice: optional(NoticeView),
     schedule: optional(ScheduleView),
+    forecast: optional(ForecastView),
     stalled: optional(
       object('Why the pool cannot progress by itself; absent while it can.', {
         reason: text('Stable code.'),

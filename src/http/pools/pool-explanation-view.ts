@@ -7,7 +7,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { explainMembers } from '../../core/pool/explain-members.ts'
 import type { NoteView } from '../server/note-schema.ts'
 import type { PoolExplanation } from './pool-explanation-schema.ts'
-import { conditionView, scheduleView, stalledView } from './pool-view.ts'
+import { conditionView, forecastView, scheduleView, stalledView } from './pool-view.ts'
 
 export function poolExplanation(
   pool: ClusterPool,
@@ -22,6 +22,7 @@ export function poolExplanation(
     stalled: stalledView(pool),
     notice: conditionView(pool, ConditionType.Notice),
     schedule: scheduleView(pool),
+    forecast: forecastView(pool),
     members: explainMembers(pool, members).map(({ sources, changes, ...member }) => ({
       ...member,
       changedSources: [...sources],

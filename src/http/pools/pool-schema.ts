@@ -51,6 +51,16 @@ export const ScheduleView = object(
   { title: 'PoolSchedule' },
 )
 
+export const ForecastView = object(
+  "The pool's forecast; absent if it has none.",
+  {
+    servedAtOnce: text('The share of requests that it aims to serve without a wait.'),
+    size: count('Members that it asks for now. The pool keeps its own size if that is larger.'),
+    message: text('What that number rests on.'),
+  },
+  { title: 'PoolForecast' },
+)
+
 export const PoolView = object(
   'One pool.',
   {
@@ -89,6 +99,7 @@ export const PoolView = object(
     pinned: optional(text('Set after an undo: which revision the pool uses in place of its spec.')),
     paused: optional(text('Set during a pause: which revision the pool serves.')),
     schedule: optional(ScheduleView),
+    forecast: optional(ForecastView),
     policy: PolicyView,
   },
   { title: 'Pool' },
@@ -114,6 +125,9 @@ export const StatusView = object(
           method: text('How the caller authenticated.'),
           identity: text('Who the caller is.'),
           pools: Type.Array(text('Pattern of pool names.')),
+          viewsOnlyTeam: optional(
+            text('The name of its team, if the caller may view the leases of that team and of no other.'),
+          ),
         }),
       ),
     }),

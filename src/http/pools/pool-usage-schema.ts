@@ -1,6 +1,8 @@
 /** Defines the response schema of `GET /v1/pools/:name/usage`. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, object, optional, text } from '../../api/field.ts'
+import { WASTES } from '../../core/usage/record.ts'
 import { SIZING_GOALS } from '../../core/usage/suggest.ts'
 import { array, count } from '../server/schema.ts'
 
@@ -14,6 +16,21 @@ const SERVICE = {
   }),
   idleHours: Type.Number({ description: 'The time that members spent Ready without a lease, added up.' }),
 }
+
+const PREDICTION = { leases: count('Leases in the prediction.'), ...SERVICE }
+
+const WasteView = object('The members that were thrown away for one cause.', {
+  cause: choice(WASTES, 'They failed to start, outlasted `creatingTimeout`, or were removed without a lease.'),
+  members: count('Their number.'),
+  hours: Type.Number({ description: 'The time that their creation took, added up.' }),
+})
+
+const HourView = object('One hour.', {
+  from: text('Its start (RFC 3339).'),
+  requests: optional(count('Leases that were requested in it.')),
+  idle: optional(Type.Number({ description: 'The mean number of Ready members.' })),
+  forecast: optional(count('The largest size that a forecast expects for it, whether or not the pool has one.')),
+})
 
 const CauseView = object('One cause of waits.', {
   cause: text('A field of the pool, such as `spec.maxConcurrentCreates`, or else the reason that the leases gave.'),
@@ -32,10 +49,7 @@ const SuggestionView = object('One alternative to the current settings.', {
     }),
   ),
   command: text('A kubectl command that applies them.'),
-  predicted: object('How the same leases would have been served.', {
-    leases: count('Leases in the prediction.'),
-    ...SERVICE,
-  }),
+  predicted: object('How the same leases would have been served.', PREDICTION),
 })
 
 const IntervalView = object('One part of the period.', {
@@ -60,6 +74,14 @@ export const PoolUsage = object(
     peakWanted: IntervalView.properties.wanted,
     limit: count('The most members that the pool may have now.'),
     startSeconds: optional(count('The median time that a member took to become Ready.')),
+    waste: optional(array('The members that served no lease.', WasteView)),
+    withForecast: optional(
+      object(
+        'How the same leases would have been served with a forecast and a size of at most 1. Absent if the pool has a forecast, or too little history.',
+        PREDICTION,
+      ),
+    ),
+    week: optional(array('The last seven days, and the next one if a forecast is possible.', HourView)),
     causes: array('Why leases waited, the worst first.', CauseView),
     suggestions: array(
       'The cheapest first. Empty if the pool is sized well, or if too little is known.',

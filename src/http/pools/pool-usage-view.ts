@@ -4,34 +4,26 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { sizeFields } from '../../core/pool/limiting-setting.ts'
-import { type PoolOptions, resolvePoolOptions } from '../../core/pool/resolve-options.ts'
-import { scheduledSizes } from '../../core/pool/schedule.ts'
+import type { PoolOptions } from '../../core/pool/resolve-options.ts'
 import { describeChanges } from '../../core/pool/spec-change.ts'
-import {
-  AT_ONCE_SECONDS,
-  idleSecondsIn,
-  intervalsOf,
-  requestedLeases,
-  serviceOf,
-  waitOf,
-} from '../../core/usage/figures.ts'
-import { type LeaseEntry, toSeconds, type UsageRecord } from '../../core/usage/record.ts'
-import { demandOf, suggest } from '../../core/usage/suggest.ts'
+import { type Asked, adviceOn } from '../../core/usage/advice.ts'
+import { idleSecondsIn, intervalsOf, requestedLeases, serviceOf, wasteIn } from '../../core/usage/figures.ts'
+import type { FullRecord } from '../../core/usage/history.ts'
+import { SUGGESTED_SHARE } from '../../core/usage/pool-forecast.ts'
+import { AT_ONCE_SECONDS, type LeaseEntry, toSeconds, waitOf } from '../../core/usage/record.ts'
+import type { Suggestion } from '../../core/usage/suggest.ts'
 import type { PoolUsage } from './pool-usage-schema.ts'
 
 const timestamp = (seconds: number): string => formatTimestamp(seconds * 1000)
 const timeoutsOf = (leases: readonly LeaseEntry[]): number => leases.filter(({ timedOut }) => timedOut).length
 
-/** Summarises a pool's recorded usage. `defaultCreates` is the backend's default for `maxConcurrentCreates`. */
-export function poolUsage(pool: ClusterPool, defaultCreates: number, record: UsageRecord, nowMs: number): PoolUsage {
+/** Summarises a pool's recorded usage. */
+export function poolUsage(record: FullRecord, asked: Asked, nowMs: number): PoolUsage {
+  const { pool } = asked
   const now = Math.max(record.since, toSeconds(nowMs))
-  const sizes = scheduledSizes(pool, defaultCreates, { start: record.since * 1000, end: (now + 1) * 1000 })
-  // The limit of a fixed pool follows its schedule. The replay takes the highest, under which its busy hours ran.
-  const options = resolvePoolOptions(pool.spec, defaultCreates, sizes && Math.max(...sizes.map(({ size }) => size)))
+  const { options, suggestions, withForecast, week, leases: predicted } = adviceOn(record, asked, now)
   const leases = requestedLeases(record)
   const intervals = intervalsOf(record, now)
-  const recorded = demandOf(record, now)
-  const demand = recorded && { ...recorded, ...(sizes && { sizes }) }
   const {
     bound = [],
     queued = [],
@@ -54,19 +46,19 @@ export function poolUsage(pool: ClusterPool, defaultCreates: number, record: Usa
     peakLeased: Math.max(...intervals.map(({ leased }) => leased)),
     peakWanted: Math.max(...intervals.map(({ wanted }) => wanted)),
     limit: options.ceiling,
-    startSeconds: demand?.startSeconds,
+    startSeconds: record.history.startSeconds,
+    waste: wasteIn(record),
     causes: causesOf(
       pool,
       leases.filter((lease) => lease.timedOut || waitOf(lease, now) > AT_ONCE_SECONDS),
     ),
-    suggestions:
-      demand === undefined
-        ? []
-        : suggest(record, demand, options).map(({ goal, options: next, predicted }) => ({
-            goal,
-            ...changeOf(pool, options, next),
-            predicted: { leases: demand.jobs.length, ...predicted },
-          })),
+    suggestions: suggestions.map((one) => ({
+      goal: one.goal,
+      ...changeOf(pool, options, one),
+      predicted: { leases: predicted, ...one.predicted },
+    })),
+    withForecast: withForecast && { leases: predicted, ...withForecast },
+    week: week.map((hour) => ({ ...hour, from: timestamp(hour.from) })),
     intervals: intervals.map((interval) => ({ ...interval, from: timestamp(interval.from) })),
     lastChange: lastChangeOf(pool),
   })
@@ -82,28 +74,27 @@ function causesOf({ spec }: ClusterPool, waited: readonly LeaseEntry[]): PoolUsa
 function changeOf(
   { metadata, spec }: ClusterPool,
   before: PoolOptions,
-  after: PoolOptions,
+  { options: after, addsForecast }: Suggestion,
 ): Pick<PoolUsage['suggestions'][number], 'settings' | 'command'> {
   const fields = sizeFields(spec)
-  // A suggestion that shrinks a fixed pool also sets `maxClusters`, because its default would otherwise fall with `size`.
-  const pinsCeiling = spec.scaling === undefined && spec.maxClusters === undefined && after.warm < before.warm
+  const pinsCeiling = spec.scaling === undefined && spec.maxClusters === undefined && addsForecast
   const changes = (Object.keys(fields) as (keyof typeof fields)[])
     .filter((key) => before[key] !== after[key] || (key === 'ceiling' && pinsCeiling))
     .map((key) => {
       const [from, to] = [before, after].map(({ [key]: value = 0 }) =>
-        key === 'queueTimeoutMs' ? formatDuration(value) : value,
+        key.endsWith('Ms') ? formatDuration(value) : value,
       )
       return { field: fields[key], from, to }
     })
-  const under = (parent: string): object =>
-    Object.fromEntries(
-      changes.map(({ field, to }) => [field.replace(parent, ''), to] as const).filter(([name]) => !name.includes('.')),
-    )
-  const scaling = under('spec.scaling.')
-  const patch = { spec: { ...under('spec.'), ...(Object.keys(scaling).length > 0 && { scaling }) } }
+  if (addsForecast) changes.unshift({ field: 'spec.forecast.servedAtOnce', from: 'not set', to: SUGGESTED_SHARE })
+  const patch: Record<string, unknown> = {}
+  for (const { field, to } of changes) {
+    const [, name = '', inner] = field.split('.')
+    patch[name] = inner === undefined ? to : { ...(patch[name] as object), [inner]: to }
+  }
   return {
     settings: changes.map(({ field, from, to }) => ({ field, from: `${from}`, to: `${to}` })),
-    command: `kubectl -n ${metadata.namespace} patch clusterpool ${metadata.name} --type=merge -p '${JSON.stringify(patch)}'`,
+    command: `kubectl -n ${metadata.namespace} patch clusterpool ${metadata.name} --type=merge -p '${JSON.stringify({ spec: patch })}'`,
   }
 }
 

@@ -7,7 +7,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
 import { awaitsAddons } from '../../core/pool/addon-workloads.ts'
-import { FAILING_AFTER } from '../../core/pool/phase.ts'
+import { FAILING_AFTER } from '../../core/pool/creation-limit.ts'
 import { optionsInForce, resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import {
   describePause,
@@ -23,24 +23,33 @@ import type { PoolView } from './pool-schema.ts'
 export function poolView(pool: ClusterPool): PoolView {
   const { status } = pool
   const { warm, ceiling } = optionsInForce(pool)
+  const forecast = forecastView(pool)
   return omitUndefined({
     name: pool.metadata.name,
     phase: status?.phase,
-    ready: status?.ready ?? 0,
-    leased: status?.leased ?? 0,
-    creating: status?.creating ?? 0,
-    recycling: status?.recycling ?? 0,
-    unhealthy: status?.unhealthy ?? 0,
-    quarantined: status?.quarantined ?? 0,
-    queueDepth: status?.queueDepth ?? 0,
+    ...countsOf(pool),
     ...upgradeFields(pool),
     failing: hasUnobservedChange(pool) || isDeleting(pool) ? undefined : lastingFailure(pool),
     backoff: backoffView(pool),
     outdated: status?.drifted || undefined,
     notice: conditionView(pool, ConditionType.Notice),
     schedule: scheduleView(pool),
-    policy: { ...policyView(pool.spec), warmTarget: warm, ceiling },
+    forecast,
+    policy: { ...policyView(pool.spec), warmTarget: Math.max(warm, forecast?.size ?? 0), ceiling },
   })
+}
+
+function countsOf({ status }: ClusterPool) {
+  const {
+    ready = 0,
+    leased = 0,
+    creating = 0,
+    recycling = 0,
+    unhealthy = 0,
+    quarantined = 0,
+    queueDepth = 0,
+  } = status ?? {}
+  return { ready, leased, creating, recycling, unhealthy, quarantined, queueDepth }
 }
 
 /**
@@ -100,6 +109,11 @@ export function scheduleView(pool: ClusterPool): PoolView['schedule'] {
   })
   const change = nextSize === undefined || next === size ? {} : { nextSize: next, nextChangeAt }
   return omitUndefined({ windows, size, ...change, fillingFor })
+}
+
+export function forecastView({ spec: { forecast }, status }: ClusterPool): PoolView['forecast'] {
+  const { size = 0, message = 'none is in force, so the pool keeps its own size' } = status?.forecast ?? {}
+  return forecast && { servedAtOnce: forecast.servedAtOnce, size, message }
 }
 
 export function stalledView(pool: ClusterPool): PoolView['stalled'] {

@@ -24,6 +24,11 @@ export const SERVER_ERRORS = {
     'Invalid idempotency key',
     'The key is empty, longer than 255 characters, or header and body carry different keys.',
   ),
+  invalid_period: define(
+    400,
+    'Invalid period',
+    'A day is not a date such as `2027-01-31`, or is older than the days that Kobe keeps.',
+  ),
   invalid_wait: define(400, 'Invalid wait', 'The `wait` parameter is not a duration such as `60s`.'),
   login_refused: define(
     400,

@@ -55,7 +55,9 @@ function statusOf(services: RouteDeps, authenticator: Authenticator, session: Se
 }
 
 function sessionView({ principal, method }: Session) {
-  return { method, identity: principal.identity, pools: [...principal.rule.pools] }
+  const { identity, team, rule } = principal
+  const isLimited = rule.teamLeases?.includes('view') && !rule.leases?.includes('view')
+  return { method, identity, pools: [...rule.pools], ...(isLimited && { viewsOnlyTeam: team ?? identity }) }
 }
 
 function poolCounts({ name, ready, leased, creating }: ReturnType<typeof poolView>) {

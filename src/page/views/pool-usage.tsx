@@ -1,7 +1,9 @@
 /** Shows how well a pool has served its leases, and the predicted effect of other settings. */
+
 import { shortDuration } from '../../base/short-duration.ts'
 import {
   describeCause,
+  describeSaving,
   describeSuggestion,
   type PoolUsage,
   periodMs,
@@ -12,20 +14,24 @@ import { Legend, TimeAxis } from '../parts/chart.tsx'
 import { Card, Loading, Notice, Remarks } from '../parts/layout.tsx'
 import { call } from '../session.ts'
 import { momentOf } from '../time.ts'
+import { Week } from './pool-week.tsx'
 
 const REFRESH_MS = 15_000
 
-export function Usage({ pool: { name, policy } }: { pool: Item<'pools'> }) {
+export function Usage({ pool: { name, policy, forecast } }: { pool: Item<'pools'> }) {
   const { answer: usage, problem } = usePolled(
     () => call('getPoolUsage', { params: { name } }),
     () => REFRESH_MS,
     JSON.stringify(policy),
   )
   return (
-    <Card title="Usage" about={usage && `The last ${shortDuration(periodMs(usage))}, since ${momentOf(usage.from)}`}>
-      {problem && <Notice tone="warn">{problem}</Notice>}
-      {usage ? <Figures usage={usage} /> : !problem && <Loading what="the usage" />}
-    </Card>
+    <>
+      <Card title="Usage" about={usage && `The last ${shortDuration(periodMs(usage))}, since ${momentOf(usage.from)}`}>
+        {problem && <Notice tone="warn">{problem}</Notice>}
+        {usage ? <Figures usage={usage} /> : !problem && <Loading what="the usage" />}
+      </Card>
+      <Week hours={usage?.week ?? []} forecast={forecast} />
+    </>
   )
 }
 
@@ -43,7 +49,7 @@ function Figures({ usage }: { usage: PoolUsage }) {
         ))}
       </ul>
       <Plot usage={usage} />
-      <Remarks lines={causes.map(describeCause)} />
+      <Remarks lines={[...causes.map(describeCause), ...[describeSaving(usage) ?? []].flat()]} />
       {suggestions.map((suggestion) => {
         const { advice, effect } = describeSuggestion(suggestion, usage)
         return (

@@ -82,7 +82,9 @@ function PoolCards({ pools, members, listed }: { pools: readonly PoolItem[]; mem
   )
 }
 
-function sizeOf({ schedule, policy, limit }: PoolItem): string {
+function sizeOf({ schedule, forecast, policy, limit }: PoolItem): string {
+  if (forecast && forecast.size > 0 && forecast.size >= policy.warmTarget)
+    return `${forecast.size} warm, by its forecast`
   if (schedule === undefined) return `${Math.min(policy.warmTarget, limit)} warm`
   const rises = (schedule.nextSize ?? 0) > schedule.size
   return describeSize(schedule, minuteOf) + (rises ? ', early enough to be Ready in time' : '')

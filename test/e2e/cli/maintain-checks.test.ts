@@ -168,7 +168,7 @@ function advisedCommands(): Set<string> {
     .filter((path) => !/(\.test|with-hooks)\.ts$/.test(path))
     .flatMap((path) => readFileSync(join(ROOT, path), 'utf8').split('\n'))
     .filter((line) => !/^\s*(\/\/|\/?\*)/.test(line))
-  return new Set(code.join('\n').match(/(?<=` *kubectl )[a-z]+( [a-z]+)?/g))
+  return new Set(code.join('\n').match(/(?<=` *kubectl )[a-z]+( [a-z][a-z-]*)?/g))
 }
 
 async function newToken({ sim }: MaintainWorld): Promise<string> {
@@ -214,6 +214,7 @@ describe.runIf(needs('kubectl')).concurrent('kubectl and a run', { timeout: 300_
       'describe pod': pod!.metadata.name,
       'get nodes': '',
       'get volumeattachments': '',
+      'config get-contexts': '',
     }
     expect(advisedCommands()).toEqual(new Set(Object.keys(operands)))
     for (const [command, rest] of Object.entries(operands))

@@ -53,9 +53,9 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
   test('--scheduled finishes after --until, a failed drain and kill -9, and patches each node once', async () => {
     await using world = await startMaintainWorld(cli, { workers: 4 })
     world.write('needs-patch', '#!/bin/sh\n! grep -qx "$1" ran')
-    const tonight = (until = '1h', variables = {}) =>
+    const tonight = (until = '1h', variables = {}, drainTimeout = '2m') =>
       world.maintain(
-        `--scheduled --only-if './needs-patch {node}' --until ${until} --drain-timeout 3s --soak 0s`,
+        `--scheduled --only-if './needs-patch {node}' --until ${until} --drain-timeout ${drainTimeout} --soak 0s`,
         variables,
       )
     const budget = { namespace: 'default', name: 'closed' }
@@ -73,7 +73,13 @@ describe.concurrent('kobe node maintain', { timeout: 600_000 }, () => {
     await expectEnd(late, 5, 'with 3 nodes to go', 'repeat your command line;')
 
     await closeBudget()
-    await expectEnd(tonight(), 9, 'Continuing the run', 'running --only-if for 4 nodes', 'the run has failed')
+    await expectEnd(
+      tonight('1h', {}, '3s'),
+      9,
+      'Continuing the run',
+      'running --only-if for 4 nodes',
+      'the run has failed',
+    )
     const killed = tonight()
     await killed.says('draining')
     killed.child.kill('SIGKILL')

@@ -1,14 +1,14 @@
 /** What a pool reports about a day of CI, and what its suggestions do when the same day is replayed with them. */
 import { expect, test } from 'vitest'
 import { applyMergePatch } from '../../../src/embedded-kubernetes/control-plane/patch/merge-patch.ts'
-import { describeCause, describeSuggestion, usageFigures } from '../../../src/wording/describe-usage.ts'
-import { type CiDay, MATRIX_DAY, pipelines, replayDay, times } from '../../support/harness/ci-day.ts'
+import { describeCause, describeSaving, describeSuggestion, usageFigures } from '../../../src/wording/describe-usage.ts'
+import { type CiDay, MATRIX_DAY, pipelines, replayDay, times, twoWeeksOf } from '../../support/harness/ci-day.ts'
 import { say } from '../../support/say.ts'
 
 const HOUR_MS = 3_600_000
 
 async function checkedDay(day: CiDay) {
-  const { seen, usage } = await replayDay(day)
+  const { seen, usage, record } = await replayDay(day)
   say(...usageFigures(usage).map((row) => row.join('; ')), ...usage.causes.map(describeCause))
   const waits = seen.waits.toSorted((a, b) => a - b)
   const rank = (share: number) => waits[Math.ceil(waits.length * share) - 1] ?? 0
@@ -25,6 +25,10 @@ async function checkedDay(day: CiDay) {
   })
   // The report rounds to a tenth of an hour, and its times to seconds.
   expect(Math.abs(usage.idleHours - seen.idleMs / HOUR_MS)).toBeLessThan(0.1)
+  const held = record.history.days
+    .flatMap(({ heldSeconds }) => heldSeconds)
+    .reduce((sum, [, seconds]) => sum + seconds, 0)
+  expect(Math.abs(held - seen.heldMs / 1000)).toBeLessThanOrEqual(day.jobs.length)
   for (const [index, at] of seen.writes.slice(1).entries())
     expect(Math.round(at - seen.writes[index]!)).toBeGreaterThanOrEqual(60_000)
   return { seen, usage }
@@ -73,11 +77,38 @@ test.for([
   },
 )
 
-test('a pool that is far too large is told so', async () => {
-  const day = { spec: { size: 8 }, startSeconds: 30, jobs: pipelines(5, times(10, 2), [8, 18], 10) }
+const pairs = (seed: number) => pipelines(seed, times(10, 2), [8, 18], 10)
+const TOO_LARGE = { spec: { size: 8 }, startSeconds: 30, jobs: pairs(5) }
+
+test('a pool that is far too large is told so, and its forecast keeps it small', async () => {
+  const day = { ...TOO_LARGE, history: twoWeeksOf(pairs) }
   const { usage } = await checkedDay(day)
-  expect(usage.suggestions.map(({ goal }) => goal)).toEqual(['FewerIdle'])
-  expect(await followSuggestions(day, usage)).toMatchObject({ servedAtOnce: 20, idleHours: 47.8, suggestions: [] })
+  expect([usage.suggestions.map(({ goal }) => goal), describeSaving(usage)]).toEqual([
+    ['FewerIdle'],
+    expect.stringMatching(/ 1\d\d(\.\d)? idle member hours fewer/),
+  ])
+  const after = await followSuggestions(day, usage)
+  expect([after.servedAtOnce >= 18, after.idleHours < 48, after.suggestions]).toEqual([true, true, []])
+})
+
+test('one day is no reason to change the size of a week', async () => {
+  expect(
+    (
+      await replayDay({
+        ...TOO_LARGE,
+        jobs: pipelines(5, [40], [2, 3], 10),
+        spec: { size: 2, maxClusters: 60, maxConcurrentCreates: 60 },
+      })
+    ).usage.suggestions,
+  ).toEqual([])
+})
+
+test('a forecast raises the target at the usual hours only, and the floor and the phase ignore it', async () => {
+  const spec = { size: 0, maxClusters: 9, forecast: { servedAtOnce: '90%' } }
+  const statusAfter = async (hours: number) =>
+    (await replayDay({ ...TOO_LARGE, spec, jobs: [], seconds: hours * 3_600, history: twoWeeksOf(pairs) })).pool.status
+  expect(await statusAfter(2)).toMatchObject({ phase: 'Idle', ready: 0, forecast: { size: 0, reason: 'LikeDays' } })
+  expect(await statusAfter(12)).toMatchObject({ phase: 'Healthy', ready: 2, warmTarget: 2, forecast: { size: 2 } })
 })
 
 test('an idle pool costs no write', async () => {

@@ -171,16 +171,16 @@ test('leases that end while no operator runs are counted once, and only until th
 })
 
 test.each([
-  ['that holds clusters', 'search', ['search', 'search']],
-  ['whose last lease is gone', 'platform', ['search', 'search', 'platform']],
+  ['that holds as many clusters', 'search', ['platform', 'search']],
+  ['whose last lease is gone', 'platform', ['platform', 'search', 'platform']],
 ])('after a restart, a team %s still waits for its turn', async (_, servedLast, served) => {
   await using world = await createOperatorWorld(host, { stepped: true })
   await world.makePool('a', { size: 3, maxClusters: 3 })
-  for (const team of served) {
+  for (const [index, team] of served.entries()) {
     const name = await ask(world, team)
     await world.untilBound(name)
     world.clock.skip(2 * SECOND)
-    if (team === 'search') continue
+    if (index < 2) continue
     await world.release(name)
     await world.until('it is gone', () => world.lease(name) === undefined)
   }

@@ -25,6 +25,7 @@ import type { LeaseObserved } from '../../../src/core/lease/observed.ts'
 import type { ClusterInsight } from '../../../src/core/nodes/state/cluster-insight.ts'
 import { withSettings } from '../../../src/core/nodes/targets/store-settings.ts'
 import type { PoolObserved } from '../../../src/core/pool/observed.ts'
+import { learnAnew } from '../../../src/core/usage/pool-forecast.ts'
 import { createApp } from '../../../src/http/app.ts'
 import type { Caches, HttpDeps } from '../../../src/http/deps.ts'
 import { createInformer, type Informer } from '../../../src/kube/cache/informer.ts'
@@ -132,7 +133,8 @@ export async function createHttpWorldOver<Client extends KubeClient>(
       guestKubeconfig: async () => undefined,
       examine: async () => [],
       readTimeline: async () => undefined,
-      readUsage: async () => ({ since: 0, leases: [], members: [] }),
+      readUsage: async () => ({ since: 0, leases: [], members: [], history: { since: 0, days: [] } }),
+      learnerOf: () => learnAnew,
       providerTypes: ['reboot', 'webhook', 'simulated'],
       insight: QUIET_INSIGHT,
       tryKubeconfig: async () => undefined,

@@ -68,6 +68,13 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
                       message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
+                idleTimeout:
+                  description: "How long a lease that asks for no idle timeout may go unused before it is released. Default: no limit."
+                  maxLength: 64
+                  type: string
+                  x-kubernetes-validations:
+                    - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                      message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                 maxLeasedPerTeam:
                   description: "Maximum number of clusters that one team holds at a time. Further requests of that team wait in the queue. Default: no limit."
                   format: int32
@@ -1447,6 +1454,21 @@ spec:
                       - start
                       - end
                       - size
+                forecast:
+                  description: Lets the pool keep more members Ready when its own history expects requests. It needs `maxClusters` or `scaling`.
+                  type: object
+                  properties:
+                    servedAtOnce:
+                      description: The share of requests that should get a cluster without waiting, from `1%` to `99%`.
+                      pattern: ^[1-9][0-9]?%$
+                      type: string
+                    timeZone:
+                      description: "IANA time zone, such as `Europe/Berlin`, and not an abbreviation such as `BST`. Default: UTC."
+                      minLength: 1
+                      maxLength: 64
+                      type: string
+                  required:
+                    - servedAtOnce
                 queueTimeout:
                   description: "How long a lease may wait in the queue of a fixed-size pool. Default: no limit."
                   maxLength: 64
@@ -1704,6 +1726,70 @@ spec:
                       type: integer
                   required:
                     - size
+                forecast:
+                  description: The size that `spec.forecast` asks for. The pool keeps its own size if that is larger.
+                  type: object
+                  properties:
+                    size:
+                      description: Members to keep Ready now. It rises before the expected requests.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    reason:
+                      type: string
+                      enum:
+                        - LikeDays
+                        - LastHour
+                        - TooLittleHistory
+                      description: What the size rests on.
+                    message:
+                      description: Human-readable message.
+                      type: string
+                    validUntil:
+                      description: When the pool returns to its own size, unless Kobe has renewed the forecast.
+                      format: date-time
+                      type: string
+                  required:
+                    - size
+                    - reason
+                    - message
+                    - validUntil
+                creationLimit:
+                  description: Set after repeated failures to create a member, which limit how many are created.
+                  type: object
+                  properties:
+                    size:
+                      description: How many members the pool had when the last one failed. Beyond that, Kobe creates one at a time.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    state:
+                      type: string
+                      enum:
+                        - Failing
+                        - Lifted
+                        - Returned
+                      description: The first success lifts the limit. If failures return, as at a quota, it stays until three members beyond it have worked.
+                    lastFailureAt:
+                      description: When the last member failed. The limit ends after 30 minutes without a failure.
+                      format: date-time
+                      type: string
+                    trial:
+                      description: UID of the member that is being created beyond the size.
+                      minLength: 1
+                      type: string
+                    gained:
+                      description: How many members beyond the size have worked since the last failure.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                  required:
+                    - size
+                    - state
+                    - lastFailureAt
                 overriddenSize:
                   description: The value of `spec.size` when `spec.scaling` began to override it. Kobe warns while the two differ.
                   format: int32
@@ -1836,6 +1922,41 @@ spec:
                     lastFailureReason:
                       description: The most recent failure.
                       type: string
+                    creationLimit:
+                      description: Set after repeated failures to create a member, which limit how many are created.
+                      type: object
+                      properties:
+                        size:
+                          description: How many members the pool had when the last one failed. Beyond that, Kobe creates one at a time.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                        state:
+                          type: string
+                          enum:
+                            - Failing
+                            - Lifted
+                            - Returned
+                          description: The first success lifts the limit. If failures return, as at a quota, it stays until three members beyond it have worked.
+                        lastFailureAt:
+                          description: When the last member failed. The limit ends after 30 minutes without a failure.
+                          format: date-time
+                          type: string
+                        trial:
+                          description: UID of the member that is being created beyond the size.
+                          minLength: 1
+                          type: string
+                        gained:
+                          description: How many members beyond the size have worked since the last failure.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                      required:
+                        - size
+                        - state
+                        - lastFailureAt
                   required:
                     - specHash
                     - consecutiveFailures
@@ -2343,6 +2464,10 @@ spec:
             - rule: self.metadata.name.size() <= 50 && self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
               message: "the name of a pool is part of the names of its members: at most 50 lower case letters, digits and dashes, beginning and ending with a letter or digit"
               reason: FieldValueInvalid
+            - rule: "!has(self.spec) || !has(self.spec.forecast) || has(self.spec.maxClusters) || has(self.spec.scaling)"
+              message: a forecast needs spec.maxClusters, which limits what the pool can cost
+              reason: FieldValueRequired
+              fieldPath: .spec.maxClusters
             - rule: (has(self.spec) && has(self.spec.backend) && has(self.spec.backend.embedded) && has(self.spec.backend.embedded.workloads) && self.spec.backend.embedded.workloads == 'containers' && self.spec.backend.type == 'embedded') == (has(oldSelf.spec) && has(oldSelf.spec.backend) && has(oldSelf.spec.backend.embedded) && has(oldSelf.spec.backend.embedded.workloads) && oldSelf.spec.backend.embedded.workloads == 'containers' && oldSelf.spec.backend.type == 'embedded')
               message: "a pool cannot be changed to or from workloads: containers, because that changes who may lease from it; create a pool with another name"
               reason: FieldValueForbidden

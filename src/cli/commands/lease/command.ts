@@ -72,7 +72,7 @@ export const leaseCommand = defineCommand({
     { flags: '--keepalive', description: 'keep running to hold the lease, and release it on Ctrl-C' },
     {
       flags: '--idle-timeout <duration>',
-      description: 'release the lease after this much idle time (default: 2m with --keepalive, else never)',
+      description: 'release the lease after this much idle time (default: 2m with --keepalive, else that of the pool)',
     },
     {
       flags: '--kubeconfig <path>',
@@ -92,7 +92,11 @@ export const leaseCommand = defineCommand({
     },
     { flags: '--print', description: 'print the kubeconfig instead of writing a file' },
     { flags: '--no-wait', description: 'return immediately; use `kobe wait lease` later' },
-    { flags: '--wait-timeout <duration>', description: 'give up waiting after this long; the lease stays queued' },
+    {
+      flags: '--wait-timeout <duration>',
+      description:
+        'give up waiting after this long; the lease stays queued, and ends unless its cluster is fetched within 10m',
+    },
   ],
   async run(context, input) {
     const flags = parseFlags(input)

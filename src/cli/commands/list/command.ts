@@ -2,7 +2,7 @@ import { plural } from '../../../base/plural.ts'
 import type { LeaseSummary } from '../../../client/api.ts'
 import { defineCommand } from '../../define-command.ts'
 import { isActive } from '../../leases/find-lease.ts'
-import { HOLDER_OPTIONS, holderFilter } from '../../leases/holder-options.ts'
+import { HOLDER_OPTIONS, holderFilter, noteTeamLimit } from '../../leases/holder-options.ts'
 import { printLeases, wasTakenAway } from '../../leases/lease-table.ts'
 import type { Output } from '../../terminal/output.ts'
 
@@ -15,7 +15,10 @@ export const listCommand = defineCommand({
   ],
   options: [
     { flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' },
-    { flags: '-A, --all-users', description: "include other users' leases; needs the verb `view` under `leases`" },
+    {
+      flags: '-A, --all-users',
+      description: "include other users' leases; needs the verb `view` under `leases` or `teamLeases`",
+    },
     ...HOLDER_OPTIONS,
   ],
   async run({ output, format, call }, input) {
@@ -23,6 +26,7 @@ export const listCommand = defineCommand({
     const allUsers = input.options.allUsers === true || isSelected !== undefined
     const withEnded = input.options.all === true
     const listed = await call('listLeases', allUsers ? { query: { all: 'true' } } : {})
+    if (allUsers) noteTeamLimit({ output }, input, await call('getStatus', {}))
     const all = listed.filter(isSelected ?? (() => true))
     await output.result(withEnded ? all : all.filter(isActive), (leases) => {
       if (leases.length > 0) printLeases(output, format, leases, allUsers)

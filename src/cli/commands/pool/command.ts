@@ -3,6 +3,7 @@ import { pauseCommand, restartCommand, resumeCommand, undoCommand } from './chan
 import { diffCommand } from './diff.ts'
 import { explainPoolCommand, listCommand, planPoolCommand, waitPoolCommand } from './inspect.ts'
 import { historyCommand, statusCommand } from './status.ts'
+import { usageCommand } from './usage.ts'
 
 export const poolCommand = defineCommand({
   details:
@@ -30,6 +31,7 @@ export const poolCommand = defineCommand({
       load: async () => restartCommand,
     },
     { name: 'explain', summary: 'Explain the state and the usage of a pool', load: async () => explainPoolCommand },
+    { name: 'usage', summary: 'Show the hours for which teams have held clusters', load: async () => usageCommand },
     { name: 'plan', summary: "Show the operator's next steps for a pool", load: async () => planPoolCommand },
     {
       name: 'wait',

@@ -4,7 +4,7 @@ import { releaseLease } from '../../../client/end-lease.ts'
 import { KobeError } from '../../../client/errors.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
 import { isActive } from '../../leases/find-lease.ts'
-import { HOLDER_OPTIONS, holderFilter } from '../../leases/holder-options.ts'
+import { HOLDER_OPTIONS, holderFilter, noteTeamLimit } from '../../leases/holder-options.ts'
 import {
   type Cleanup,
   cleanUp,
@@ -22,7 +22,7 @@ export const purgeCommand = defineCommand({
     'does. Files of other endpoints and identities are kept.',
     '',
     'With --identity or --team, it releases the leases of that identity or team instead, in the pools that you may use. That',
-    'needs the verbs `view` and `release` under `leases` in your AccessPolicy.',
+    'needs the verbs `view` and `release` under `leases` in your AccessPolicy, or under `teamLeases` for your own team.',
   ].join('\n'),
   examples: [
     ['kobe purge', 'release everything, after confirmation'],
@@ -69,7 +69,9 @@ async function selectLeases(context: CommandContext, input: CommandInput) {
   if (input.options.orphansOnly)
     throw usageError('--orphans-only releases no leases', 'remove it, or --identity and --team')
   const active = (await context.call('listLeases', { query: { all: 'true' } })).filter(isSelected).filter(isActive)
-  const { auth, pools } = await context.call('getStatus', {})
+  const status = await context.call('getStatus', {})
+  noteTeamLimit(context, input, status)
+  const { auth, pools } = status
   const searchedPools = pools.map(({ name }) => name)
   const holder = (['identity', 'team'] as const)
     .flatMap((option) => (input.options[option] === undefined ? [] : `${option} ${stringOption(input, option)}`))

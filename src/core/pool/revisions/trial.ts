@@ -6,9 +6,9 @@ import type { UnstartedWorkload, Workloads } from '../../../api/v1alpha1/cluster
 import type { TrialStatus } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { awaitedWorkloads, describeAddon, holdsForAddons } from '../addon-workloads.ts'
+import { FAILING_AFTER } from '../creation-limit.ts'
 import type { PoolFacts, Trial } from '../facts.ts'
 import { isOfCurrentRevision, type Member } from '../member.ts'
-import { FAILING_AFTER } from '../phase.ts'
 import { currentRevision, hasNewGates, undoTarget, workingRevisions } from './history.ts'
 
 type Facts = Omit<PoolFacts, 'trial'>

@@ -2,7 +2,7 @@
  * The drifted-creating rule recycles a member that is still Creating from an outdated template. It does so regardless
  * of `maxRecycling`, `minReadyDuringUpgrade` or a pause, but not during a backoff. This makes a rollback fast, and
  * keeps a bad template from blocking a later good one. Members of the revision that a fallback or a pause serves are
- * exempt.
+ * exempt, and stay so after its end while leases wait for them.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, remaining } from '../facts.ts'
@@ -16,7 +16,9 @@ export const driftedCreatingRule: PoolRule = {
   inBackoff: false,
   unseenWrites: true,
   apply(facts, planned) {
-    const drifted = remaining(facts.by.creating, planned).filter((member) => member.drifted && !member.fallback)
+    const drifted = remaining(facts.by.creating, planned).filter(
+      (member) => member.drifted && !member.fallback && !member.isAwaited,
+    )
     return recycle(drifted, () => ({ reason: 'spec_drift', cause: Reason.DriftedCreating, message: DRIFTED_CREATING }))
   },
 }

@@ -7,7 +7,7 @@ import { plural } from '../../../base/plural.ts'
 import { type PartialPlan, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import { missingMembers, placesTaken } from '../snapshots/room.ts'
 import { missingCurrent } from '../target.ts'
-import { createMembers } from './scale-up-rule.ts'
+import { createMembers, roomAfterFailures } from './scale-up-rule.ts'
 
 export const fallbackRule: PoolRule = {
   name: 'fallback',
@@ -18,7 +18,11 @@ export const fallbackRule: PoolRule = {
     if (fallback === undefined) return {}
     const { nextAttemptAt = now } = fallback.failures
     if (now < nextAttemptAt) return { wakeAt: [nextAttemptAt] }
-    const count = Math.min(missingMembers(facts, planned), roomFor(facts, planned))
+    const count = Math.min(
+      missingMembers(facts, planned),
+      roomFor(facts, planned),
+      roomAfterFailures(facts, fallback.failures, planned),
+    )
     if (count <= 0) return {}
     const message = `Creating ${plural(count, 'member')} from revision ${fallback.revision} (${fallback.template.hash})`
     return {

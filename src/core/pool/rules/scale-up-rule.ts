@@ -6,6 +6,7 @@
  * - The host cannot schedule a member.
  * - The pool's member limit is reached. Recycling and quarantined members count too, unless they are stranded on a lost
  *   host node.
+ * - Members have failed repeatedly, so the pool grows by one at a time.
  * - The template's first snapshot is still being saved.
  * - `maxConcurrentCreates` is reached. It exists because many clusters that boot at once on one host slow each other
  *   down.
@@ -17,7 +18,9 @@ import { plural } from '../../../base/plural.ts'
 import type { Origin } from '../../instance/instance-status.ts'
 import type { Note } from '../../plan.ts'
 import type { PoolAction } from '../action.ts'
+import { roomUnder } from '../creation-limit.ts'
 import { highestIndex, type PartialPlan, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import type { FailureAccount } from '../failures.ts'
 import type { UsableTemplate } from '../observed.ts'
 import { awaitsSnapshot, placesTaken, unservedLeases } from '../snapshots/room.ts'
 import { missingCurrent, type Target, targetOf } from '../target.ts'
@@ -72,6 +75,12 @@ function limits(facts: PoolFacts, planned: PartialPlan, missing: number): [Limit
       level: 'Info',
     },
     {
+      room: roomAfterFailures(facts, facts.failures, planned),
+      reason: Reason.CreatesLimited,
+      why: `members have failed while the pool had ${facts.failures.limit?.size}, so it grows beyond that by one at a time`,
+      level: 'Info',
+    },
+    {
       room: awaitsSnapshot(facts, planned) ? unservedLeases(facts, planned) : missing,
       reason: Reason.SnapshotSaving,
       why: 'members that no lease waits for are restored from the snapshot once it is saved',
@@ -85,6 +94,12 @@ function limits(facts: PoolFacts, planned: PartialPlan, missing: number): [Limit
     },
   ]
 }
+
+export const roomAfterFailures = ({ members }: PoolFacts, { limit }: FailureAccount, planned: PartialPlan): number =>
+  roomUnder(
+    limit,
+    limit ? members.filter(({ uid, readySince }) => readySince !== undefined || !planned.recycled.has(uid)) : [],
+  )
 
 const creates = (facts: PoolFacts, planned: PartialPlan, count: number): PoolAction[] =>
   createMembers(facts, planned, count, restoredOrigin(facts))

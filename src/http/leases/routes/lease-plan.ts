@@ -8,7 +8,7 @@ import { LeaseExplanation, LeasePlan } from '../lease-plan-schema.ts'
 import { leaseExplanation, leasePlan } from '../lease-plan-view.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { leaseFor } from '../require-right.ts'
-import { waitingView } from '../waiting-view.ts'
+import { waitingViewFor } from '../waiting-view.ts'
 import { type LeaseParams, leaseRoute } from './lease.ts'
 
 type Params = Static<typeof LeaseParams>
@@ -34,7 +34,11 @@ export function leasePlanRoutes(app: FastifyInstance, services: LeaseServices): 
   )
   app.get<{ Params: Params }>('/v1/leases/:id/explain', { ...options, schema: EXPLAIN_SCHEMA }, async (request) => {
     const observed = await observe(services, request)
-    const explanation = leaseExplanation(observed, waitingView(services, observed.lease), clock.now())
+    const explanation = leaseExplanation(
+      observed,
+      waitingViewFor(services, observed.lease, services.sessions.principalOf(request)),
+      clock.now(),
+    )
     return shownTo(services.sessions.principalOf(request), observed.lease, explanation)
   })
 }

@@ -8,7 +8,7 @@ import { type LeaseParams, leaseRoute } from './lease.ts'
 const SCHEMA = leaseRoute('stopWaiting', {
   summary: 'Leave a request in the queue without waiting for it',
   description:
-    'Withdraws the `awaited` of your request, so that it stays in the queue although you are silent. It changes nothing for any other lease.',
+    'Withdraws the `awaited` of your request, so that it stays in the queue although you are silent. Its cluster must then be fetched within ten minutes of the binding. It changes nothing for any other lease.',
   response: { 204: { type: 'null', description: 'Withdrawn.' } },
   errors: ['conflict_retryable'],
 })

@@ -261,7 +261,8 @@ async function releaseLease(services: LeaseServices, request: FastifyRequest<Rel
   const lease = await leaseFor(store, principal, 'release', request.params.id)
   const { job, reason, if_phase: ifPhase } = request.query
   if (isOwn(lease, principal)) return await releaseOwn(services, request, lease, { job, ifPhase })
-  const by = `ended by administrator ${principal.identity} (policy ${principal.policyName})`
+  const role = principal.rule.leases?.includes('release') ? 'administrator' : 'team member'
+  const by = `ended by ${role} ${principal.identity} (policy ${principal.policyName})`
   await writes.release(lease, { revocation: reason ? `${by}: ${reason}` : by, ifPhase })
   if (isActive(lease))
     auditCall(services, request, 'lease.revoke', { ...leaseAuditFields(lease), requester: ownerOf(lease), reason })

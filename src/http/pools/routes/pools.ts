@@ -25,6 +25,7 @@ import { array } from '../../server/schema.ts'
 import { shareReads } from '../../server/shared-reads.ts'
 import { PoolExplanation } from '../pool-explanation-schema.ts'
 import { poolExplanation } from '../pool-explanation-view.ts'
+import { HoursQuery, PoolHours, poolHours } from '../pool-hours.ts'
 import { PoolPlan } from '../pool-plan-schema.ts'
 import { poolNotes, poolPlan } from '../pool-plan-view.ts'
 import { PoolView } from '../pool-schema.ts'
@@ -62,6 +63,13 @@ const USAGE_SCHEMA = poolRoute('getPoolUsage', {
   response: { 200: PoolUsage },
   errors: ['rate_limited'],
 })
+const HOURS_SCHEMA = poolRoute('getPoolHours', {
+  summary: 'Get the hours for which teams have held the clusters of a pool',
+  description: 'Without `view` under `leases`, the response has only the hours of your own team.',
+  querystring: HoursQuery,
+  response: { 200: PoolHours },
+  errors: ['invalid_period', 'rate_limited'],
+})
 const PLAN_SCHEMA = poolRoute('planPool', {
   summary: 'Preview the next reconcile of a pool',
   description: 'The server computes the preview from the current state, and changes nothing.',
@@ -93,11 +101,23 @@ export function poolRoutes(app: FastifyInstance, services: LeaseServices): void 
   const shared = shareReads<PoolUsage>(services, ({ leases }) => leases)
   app.get<{ Params: Params }>('/v1/pools/:name/usage', { ...counted, schema: USAGE_SCHEMA }, async (request) => {
     const { pool, capabilities } = observe(services, await usablePool(services, request))
-    const { readUsage, clock } = services.deps
+    const { readUsage, learnerOf, clock } = services.deps
     return await shared(`${pool.metadata.uid}/${pool.metadata.generation}`, async () =>
-      poolUsage(pool, capabilities.maxConcurrentCreates, await readUsage(pool), clock.now()),
+      poolUsage(
+        await readUsage(pool),
+        { pool, defaultCreates: capabilities.maxConcurrentCreates, learn: learnerOf(pool) },
+        clock.now(),
+      ),
     )
   })
+  app.get<{ Params: Params; Querystring: HoursQuery }>(
+    '/v1/pools/:name/hours',
+    { ...counted, schema: HOURS_SCHEMA },
+    async (request) => {
+      const { history } = await services.deps.readUsage(await usablePool(services, request))
+      return poolHours(history, request.query, sessions.principalOf(request), services.deps.clock.now())
+    },
+  )
   app.get<{ Params: Params }>('/v1/pools/:name/plan', { ...counted, schema: PLAN_SCHEMA }, async (request) =>
     poolPlan(observe(services, await usablePool(services, request)), services.deps.clock.now()),
   )

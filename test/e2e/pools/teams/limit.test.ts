@@ -68,7 +68,10 @@ test.runIf(needs('kubectl'))(
     const releaseId = await world.queued(release)
     await admin.json('release', first[0]!)
     expect(await release.exited).toBe(0)
-    expect((await holding()).toSorted()).toEqual([...first.slice(1), releaseId].toSorted())
+    expect([await holding(), (await admin.json('explain', 'lease', releaseId)).phase]).toEqual([
+      first.slice(1),
+      'Bound',
+    ])
     expect((await search.json('explain', 'lease', older)).phase).toBe('Pending')
 
     const beforeRestart = countedIn(await world.metrics())
@@ -76,7 +79,8 @@ test.runIf(needs('kubectl'))(
     await world.start()
     // Leases that an administrator ends stay readable, with their own times.
     await admin.json('purge', '--identity', 'my-org/search', '--yes')
-    expect(await holding()).toHaveLength(4)
+    await admin.json('release', releaseId)
+    await expect.poll(holding, POLL).toHaveLength(4)
     await admin.json('purge', '--team', 'payments', '--reason', 'enough', '--yes')
     const ended = await world.leases()
     expect(ended.map(({ status }) => status?.phase)).toEqual(Array(35).fill('Released'))
@@ -90,6 +94,20 @@ test.runIf(needs('kubectl'))(
     const audited = () => sumByTeam(world.audit('lease.ended').map(({ team, heldSeconds }) => [team, heldSeconds]))
     await expect.poll(audited, POLL).toEqual(own)
     expect(sumByTeam([...beforeRestart, ...countedIn(await world.metrics())])).toEqual(own)
+    const hoursFor = async (caller: typeof search): Promise<object> =>
+      sumByTeam(
+        (await caller.json('pool', 'usage', 'shared', '--by', 'team')).teams.map(({ team, heldSeconds }: never) => [
+          team,
+          heldSeconds,
+        ]),
+      )
+    expect([await hoursFor(admin), await hoursFor(search)]).toEqual([own, { 'my-org/search': own['my-org/search'] }])
+    expect((await admin.cli('pool', 'usage', 'shared', '--csv')).stdout).toMatch(
+      /^team,held_hours,idle_hours\n(.*\n)*payments,0\.\d{4},/,
+    )
+    const record = `kobe-usage-${await world.host('get clusterpool shared -o jsonpath={.metadata.uid}')}`
+    await world.host(`patch configmap ${record} -p {"binaryData":{"v1.json.gz":"AAAA"}}`)
+    expect((await admin.cli('pool', 'usage', 'shared')).stderr).toMatch(/found the earlier\s+one damaged/)
   },
 )
 

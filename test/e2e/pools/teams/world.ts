@@ -47,6 +47,7 @@ export async function startTeamsWorld(poolSpec: object = {}) {
   const leases = async (): Promise<ClusterLease[]> => JSON.parse(await host('get clusterleases -o json')).items
   return {
     kobe,
+    host,
     leases,
     /** A job of GitHub Actions. */
     job: (name: string, claims: object = {}) => callerOf({ repository: `my-org/${name}`, ...claims }),
