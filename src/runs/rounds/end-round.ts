@@ -96,7 +96,8 @@ export async function abortRound(venue: Venue): Promise<RoundOutcome> {
     .sort((a, b) => a.startedAt.localeCompare(b.startedAt))
     .at(-1)
   const rows = lastMark && !request.isDryRun ? await rowsIn(venue, { ...lastMark, isAppliedOnce: false }) : []
-  return { round: open?.number, rows, verdict: 'Aborted', error: errors[0] }
+  // It lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
+  return { round: open?.number, rows: rows.map((row) => ({ ...row, nodes: [] })), verdict: 'Aborted', error: errors[0] }
 }
 
 type Ending = Pick<RoundEnd, 'isDone'> &

@@ -143,7 +143,7 @@ function requireSameClusters(marks: readonly RoundMark[], round: Round): void {
   if (dropped === '') return
   throw new RunError('Refused', `round ${round.number} is unfinished, and the file no longer has ${dropped}`, {
     why: 'the later waves would get a command that has not passed there, and a failed run there would be forgotten',
-    fix: `put ${dropped} back into the file; to go on without it, give the round up with --abort first`,
+    fix: `put ${dropped} back into the file; to go on without it, then give the round up with --abort, and only after that take it out again`,
   })
 }
 

@@ -89,6 +89,7 @@ describe.runIf(needs('kubectl'))('a file with waves', { timeout: 400_000 }, () =
     ])
     expect(events('/hook').at(-1)).toMatchObject({ event: 'Failed', message: expect.stringContaining('prod: Waiting') })
     await expectEnd(kobe(`${LINE} --context prod`), 11, 'staging must finish and prove this command first')
+    await expectEnd(kobe('status --file ops/change.yaml --fail-on-overdue'), 13, 'staging: ')
     await expectEnd(
       kobe('status --file ops/change.yaml --older-than 1s --fail-on-overdue'),
       13,

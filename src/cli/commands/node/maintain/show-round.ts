@@ -88,8 +88,8 @@ export function questionOfRound({ options, given }: TypedRequest, what: readonly
 }
 
 export function printRows({ output }: CommandContext, rows: readonly ClusterRow[]): void {
-  const countOf = ({ state, nodes }: ClusterRow): string =>
-    state === 'Unreachable' ? '-' : `${nodes.filter((node) => node.state === 'Done').length} of ${nodes.length}`
+  const countOf = ({ nodes }: ClusterRow): string =>
+    nodes.length === 0 ? '-' : `${nodes.filter((node) => node.state === 'Done').length} of ${nodes.length}`
   output.section(
     ['WAVE', 'CLUSTER', 'STATE', 'HAVE IT', 'PROVEN', 'DETAILS'],
     rows.map((row) => [

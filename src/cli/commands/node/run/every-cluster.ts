@@ -9,7 +9,7 @@ import { randomHex } from '../../../../operator/random-hex.ts'
 import { askUser } from '../../../../runs/require-rights.ts'
 import { updateMark } from '../../../../runs/rounds/mark-store.ts'
 import { roundOf } from '../../../../runs/rounds/round.ts'
-import { rowsOf, sightCluster } from '../../../../runs/rounds/round-status.ts'
+import { type ClusterRow, rowsOf, sightCluster } from '../../../../runs/rounds/round-status.ts'
 import { type CommandContext, type CommandInput, stringOption } from '../../../define-command.ts'
 import { connectUserCluster } from '../../../host/user-cluster.ts'
 import { EXIT, UserError } from '../../../user-error.ts'
@@ -99,6 +99,16 @@ export const cancelFile = (context: CommandContext, flags: CommandInput): Promis
     })
   })
 
+/** Says what a cluster lacks. A node that has had an earlier round, or is young, still lacks the change if this round has failed on it. */
+function lackIn({ nodes, state, left }: ClusterRow): string | undefined {
+  if (nodes.length === 0) return 'no node is selected'
+  const overdue = nodes.filter(
+    (node) => node.state === 'Overdue' || (node.state === 'Excused' && left.some((one) => one.node === node.name)),
+  )
+  if (overdue.length > 0) return someOf(overdue.map(({ name }) => name))
+  return state === 'Failed' ? 'its run has failed' : undefined
+}
+
 export async function statusOfFile(context: CommandContext, flags: CommandInput): Promise<undefined> {
   const { output } = context
   const file = await readChangeFile(context, flags)
@@ -129,10 +139,8 @@ export async function statusOfFile(context: CommandContext, flags: CommandInput)
       exitCode: EXIT.unavailable,
     })
   const overdue = rows.flatMap((row) => {
-    const names = row.nodes.flatMap(({ name, state }) =>
-      state === 'Overdue' || (state === 'Excused' && row.state === 'Failed') ? name : [],
-    )
-    return names.length > 0 || row.nodes.length === 0 ? `${row.context}: ${someOf(names) || 'no node is selected'}` : []
+    const lack = lackIn(row)
+    return lack === undefined ? [] : `${row.context}: ${lack}`
   })
   if (flags.options.failOnOverdue && overdue.length > 0)
     throw new UserError(`nodes lack ${change}`, {
