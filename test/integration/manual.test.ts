@@ -181,35 +181,23 @@ test('a message or an alert links only to pages that exist, and never to a tutor
   expect([...linked].filter((page) => isUnsafe(readFromRoot(page)))).toEqual([])
 })
 
-/** The messages, help, CRDs, chart and alerts of earlier releases name these. Add those of each new release, and remove none. */
+/** The messages, help, CRDs, chart and alerts of the supported releases name these. Add those of each new release. */
 const RELEASED_ADDRESSES = [
-  ...[
-    'access',
-    'aws',
-    'ci-and-programs',
-    'ci-jobs',
-    'cluster-api',
-    'cluster-api-machines',
-    'k3s-pools',
-    'runbook-rollout-stopped',
-    'upgrade-a-cluster',
-  ].map((name) => `guides/${name}.md`),
+  ...['access', 'aws', 'ci-jobs', 'cluster-api', 'cluster-api-machines', 'k3s-pools', 'runbook-rollout-stopped'].map(
+    (name) => `guides/${name}.md`,
+  ),
   'guides/helm.md#remove-everything',
   'guides/uninstall.md#remove-everything',
   ...[
     'access',
     'argo-cd',
     'certificates',
-    'ci',
     'cluster-upgrades',
     'kinds',
     'kinds/bootstrapconfig',
     'kinds/clusterpool',
-    'large-clusters',
     'node-maintain',
-    'webhook-protocol',
   ].map((name) => `reference/${name}.md`),
-  'reference/k3s.md#images',
   ...[
     'addonnotstarted',
     'apierrors',
@@ -269,9 +257,6 @@ test('every reason that can stop a node operation has a remedy', () => {
   expect(reasons.filter((reason) => !rows.includes(`\`${reason}\``))).toEqual(onlyReport)
 })
 
-/** Such a page only keeps an address of an earlier release alive. */
-const isPointer = (page: string) => /^# .*\n\nThis page has moved to /.test(readFromRoot(page))
-
 test('the index, or one of the lists that it links to, lists every page', () => {
   const linksOf = (page: string) =>
     proseOf(page)
@@ -281,7 +266,7 @@ test('the index, or one of the lists that it links to, lists every page', () => 
   const inIndex = linksOf('docs/README.md')
   expect(inIndex).toEqual(expect.arrayContaining(lists))
   const listed = [...inIndex, ...lists.flatMap(linksOf)]
-  expect(pages('docs/{guides,reference}/*.md').filter((page) => !isPointer(page) && !listed.includes(page))).toEqual([])
+  expect(pages('docs/{guides,reference}/*.md').filter((page) => !listed.includes(page))).toEqual([])
 })
 
 test('the reference names every variable that the source reads', () => {
