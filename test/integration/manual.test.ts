@@ -57,7 +57,7 @@ const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'helm.md': HELM,
   'uninstall.md': HELM,
   'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts'],
-  'docs/reference/upgrade-steps.md': ['test/e2e/upgrading/previous-release.test.ts'],
+  'CHANGELOG.md': ['test/e2e/upgrading/previous-release.test.ts'],
   'restart-nodes.md': [...REAL_NODES, 'test/e2e/nodes/access.test.ts'],
   'webhook-provider.md': REAL_NODES,
   'stop-when-service-suffers.md': ['test/release/nodes/signals.test.ts', 'test/e2e/docs/prometheus-checks.test.ts'],
@@ -82,7 +82,7 @@ function isRun(page: string, block: Block, isFirstOfSection: boolean): boolean {
 }
 
 test('a test runs every block of commands in the README, the guides and the reference', () => {
-  const notRun = pages('README.md', 'docs/{concepts,guides,reference}/*.md').flatMap((page) =>
+  const notRun = pages('{README,CHANGELOG}.md', 'docs/{concepts,guides,reference}/*.md').flatMap((page) =>
     blocksOf(page)
       .filter(({ language, file }) => ['', 'sh', 'bash', 'shell', 'console'].includes(language) && !file)
       .filter((block, index, all) => !isRun(page, block, all[index - 1]?.heading !== block.heading))

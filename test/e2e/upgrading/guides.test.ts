@@ -35,9 +35,7 @@ describe.runIf(needs('kubectl'))('a running Kobe', () => {
         }),
       })
       expect([response.status, await response.text()]).toEqual([422, expect.stringContaining(type)])
-      expect(readFileSync(join(ROOT, 'docs/reference/upgrade-steps.md'), 'utf8')).toMatch(
-        new RegExp(`\`${type}\`.*422`),
-      )
+      expect(readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8')).toMatch(new RegExp(`\`${type}\`.*422`))
     },
   )
 

@@ -105,7 +105,7 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     expect(await isSimulated(idle.guest)).toBe(simulates)
     if (simulates) return
 
-    await shellOk(kobe, commandsUnder('../reference/upgrade-steps.md', 'From the first release'))
+    await shellOk(kobe, commandsUnder('../../CHANGELOG.md', 'From the first release'))
     await members()
     expect(await isSimulated((await leaseWith(client)).guest)).toBe(true)
   },
