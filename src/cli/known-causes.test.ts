@@ -39,8 +39,7 @@ test('a timeout on a pool whose addon does not start advises to fix the addon', 
 })
 
 test.each([
-  ['is withdrawn', NO_CONTENT, 'it is still queued'],
-  ['means nothing to an older server', json(404, { reason: 'route_not_found' }), 'it is still queued'],
+  ['is withdrawn', NO_CONTENT, 'it stays in the queue'],
   ['cannot be withdrawn', json(403, { error: 'No' }), 'so it ends in a minute'],
 ])('after --wait-timeout, the promise to wait %s', async (_, answer, advice) => {
   await using bench = await startCliBench({

@@ -51,8 +51,6 @@ export async function leaveInQueue(api: KobeApi, id: string, timeout: KobeError)
     return new KobeError('timeout', timeout.message, { ...timeout, fix, cause: timeout })
   } catch (error) {
     if (!(error instanceof KobeError)) throw error
-    // A server of 0.8.0 lacks the route, and never ends a request for silence.
-    if (error.status === 404 && error.reason !== 'lease_not_found') return timeout
     const fix = `the request could not be left in the queue (${error.message}), so it ends in a minute unless \`kobe wait lease ${id}\` resumes waiting`
     return new KobeError('timeout', timeout.message, { ...timeout, fix, cause: timeout })
   }

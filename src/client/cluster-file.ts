@@ -115,7 +115,7 @@ function requireSuccess({ status, body }: ApiResponse, message: string, ifInvali
   if (status === 200) return
   if (status === 404)
     throw new KobeError('refused', message, {
-      why: 'its cluster is not of the backend embedded, runs containers, or was started by an earlier release of Kobe',
+      why: 'its cluster is not of the backend embedded, or runs containers',
       fix: 'lease a new cluster from an embedded pool with simulated pods',
     })
   const fixes: Record<number, string> = {

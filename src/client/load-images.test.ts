@@ -55,13 +55,9 @@ async function loadInto(
   writeFileSync(join(dir, 'manifest.json'), JSON.stringify([{ RepoTags: ['known:1', 'new:1'] }]))
   const archive = Readable.from([execFileSync('tar', ['-C', dir, '-cf', '-', 'manifest.json'])])
   const cluster = await startNode(images, failing)
-  const load = { api: createApi(cluster), cluster, member: 'm', nodes: [{ metadata: { name: 'm', labels } }], archive }
+  const load = { api: createApi(cluster), cluster, nodes: [{ metadata: { name: 'm', labels } }], archive }
   return await loadImages({ ...load, signal: new AbortController().signal })
 }
-
-test('a cluster that Kobe started before 0.6.0 is refused, with the remedy', async () => {
-  await expect(loadInto(new Map(), [], {})).rejects.toMatchObject({ code: 'refused', fix: 'lease a new cluster' })
-})
 
 test('a failed import leaves no name on a broken image', async () => {
   const before = { [KNOWN]: 'sha256:good', 'sha256:config': 'sha256:good' }

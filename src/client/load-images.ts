@@ -28,7 +28,6 @@ interface LoaderPod {
 export interface Load {
   readonly api: KobeApi
   readonly cluster: ApiTarget
-  readonly member: string
   readonly nodes: readonly GuestNode[]
   /** The tar archive. If `image` is set and every node already has that image ID under that name, the archive is not sent. */
   readonly archive: AsyncIterable<Uint8Array> & {
@@ -78,7 +77,7 @@ export async function loadImages(load: Load): Promise<string[]> {
   const pods = new Map<string, string>()
   try {
     for (const node of nodes) {
-      const own = pathOfOwnNode(node, load.member)
+      const own = pathOfOwnNode(node)
       if (own !== undefined) {
         pods.set(node.metadata.name, own)
         continue
@@ -111,14 +110,8 @@ export async function loadImages(load: Load): Promise<string[]> {
   }
 }
 
-function pathOfOwnNode({ metadata: { name, labels } }: GuestNode, member: string): string | undefined {
-  if (labels?.[MACHINE_LABEL]) return `${NODE_API.machines}/${name}`
-  if (name !== member) return undefined
-  throw new KobeError('refused', `images cannot be loaded on ${name}`, {
-    why: 'its cluster was started by a release of Kobe before 0.6.0',
-    fix: 'lease a new cluster',
-  })
-}
+const pathOfOwnNode = ({ metadata: { name, labels } }: GuestNode): string | undefined =>
+  labels?.[MACHINE_LABEL] ? `${NODE_API.machines}/${name}` : undefined
 
 /**
  * Reports whether a node's `images` already have the archive's image under its name. The ID from the user's container

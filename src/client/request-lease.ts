@@ -73,7 +73,7 @@ export interface RequestOptions extends LeaseClusterOptions {
 export async function requestLease(api: KobeApi, options: RequestOptions): Promise<Answer<'createLease'>> {
   const lease = await createWithinQuota(api, options)
   if (options.from === undefined || lease.from !== undefined) return lease
-  // An older server ignores the `from` field, and would hand out an empty cluster instead of a copy.
+  // The published Kobe ignores the `from` field, and would hand out an empty cluster instead of a copy.
   await releaseQuietly(api, lease.id)
   throw new KobeError('config', 'this server cannot fork a lease', { fix: 'upgrade the server' })
 }

@@ -16,19 +16,11 @@ import { withChosenNodeTimeout } from '../migrations/format-6-run-options.ts'
 import { listNodes } from './node-marks.ts'
 import type { RunLock } from './run-lock.ts'
 
-/**
- * The ConfigMap key for each format of the record. A retirement has its own key, because an earlier release would
- * otherwise resume it as a maintenance and expect its nodes to come back. For the same reason, `current` is the key of
- * a record from which such a release would take a finished or skipped node for one that is due.
- */
-const KEYS = { maintenance: 'run.v1.json', retirement: 'retire.v1.json', current: 'run.v2.json' }
+const KEY = 'run.v2.json'
+/** Releases up to 0.9.0 stored some records under these keys. */
+const FORMER_KEYS = ['run.v1.json', 'retire.v1.json']
 
 const UNKNOWN_WRITER = 'an unknown process'
-
-function keyOf({ onNodes, failures, options: { skip, retirement } }: StoredRecord): string {
-  if (onNodes ?? failures ?? skip) return KEYS.current
-  return retirement ? KEYS.retirement : KEYS.maintenance
-}
 
 /** The key under which a scheduled run waits for another change. Its value is that run's `data` as JSON. */
 const WAITING = 'waiting.v1.json'
@@ -54,11 +46,11 @@ export interface Found {
 function dataOf(record: RunRecord, remembered: StoredRun['remembered'], writer: string): Data {
   const stored = toStored(record, remembered)
   const text = JSON.stringify(stored)
-  return { [keyOf(stored)]: text, sha256: hash('sha256', text), writer }
+  return { [KEY]: text, sha256: hash('sha256', text), writer }
 }
 
 function recordIn(data: Data): StoredRecord | undefined {
-  const text = data[KEYS.current] ?? data[KEYS.maintenance] ?? data[KEYS.retirement] ?? ''
+  const text = data[[KEY, ...FORMER_KEYS].find((key) => key in data) ?? KEY] ?? ''
   return data['sha256'] === hash('sha256', text) ? JSON.parse(text) : undefined
 }
 

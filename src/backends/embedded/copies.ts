@@ -84,7 +84,6 @@ async function download(
 
 async function refusalOf(response: IncomingMessage): Promise<string> {
   const status = parseJson(await text(response))
-  if (response.statusCode === 404) return 'its process is of an earlier release of Kobe; lease a new cluster'
   return isRecord(status) ? String(status['message']) : `it answers ${response.statusCode}`
 }
 

@@ -40,7 +40,7 @@ export async function openLoader(
       const images: string[] = []
       output.progress(`${id}: loading on ${plural(nodes.length, 'node')}`)
       for (const archive of archives) {
-        const loaded = await loadImages({ api, cluster, member, nodes, archive, signal }).catch((error: unknown) => {
+        const loaded = await loadImages({ api, cluster, nodes, archive, signal }).catch((error: unknown) => {
           if (archives.length > 1 && archive.name !== undefined) output.note(describeStop(archive.name, images))
           throw error
         })

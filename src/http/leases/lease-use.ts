@@ -61,7 +61,7 @@ export function createLeaseUse(deps: LeaseUseDeps): LeaseUse {
   }
 }
 
-/** Counts a cluster that is in use as collected, because its token may have come from the Secret or from a replica of 0.8.0. */
+/** Counts a cluster that is in use as collected, because its token may have come from the Secret. */
 function collectByUse({ store, writes, log }: LeaseUseDeps, name: string): void {
   const lease = store.peek(name)
   if (lease === undefined || !isUncollected(lease)) return

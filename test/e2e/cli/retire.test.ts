@@ -1,10 +1,8 @@
 /** The command line of `kobe node retire`, from the built package. `integration/nodes/retire` has its rules. */
 
 import { beforeAll, describe, expect, test } from 'vitest'
-import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
-import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
 import { expectEnd, installCli, type MaintainWorld, startMaintainWorld } from '../../support/harness/maintain-world.ts'
 
 let cli: string
@@ -92,9 +90,6 @@ describe.concurrent('kobe node retire', { timeout: 300_000 }, () => {
     await killed.runsFor('worker-1')
     killed.child.kill('SIGKILL')
     await world.client.delete(NODES, { name: 'worker-1' })
-    // Release 0.6.0 reads only `run.v1.json`.
-    const { data = {} } = await world.client.get(CONFIG_MAPS, RUN_OBJECT)
-    expect(Object.keys(data).sort()).toEqual(['retire.v1.json', 'sha256', 'writer'])
     await expectEnd(world.maintain(), 11, '`kobe node retire --resume`')
     await expectEnd({ ended: world.abort() }, 11, 'an unfinished run of `kobe node retire`')
     await expectEnd(retire(world, '--abort --node worker-3'), 2, 'the unfinished run has other selectors')

@@ -20,8 +20,8 @@ const LIST = `
 const spellingsIn = async (root: string) =>
   (await ok(NODE, ['--input-type=module', '--eval', LIST, join(root, 'src/cli/command-table.ts')])).split('\n')
 
-test.runIf(needs('git-history'))('every command and option of ef1aad8a is still there', async () => {
-  const release = openBaseline('ef1aad8a')
+test.runIf(needs('git-history'))('every command and option of f25555a2 is still there', async () => {
+  const release = openBaseline('f25555a2')
   onTestFinished(release.remove)
   const [released, present] = await Promise.all([spellingsIn(release.root), spellingsIn(ROOT)])
   expect(released).toContain('kobe node rotate --drain-timeout true')

@@ -12,12 +12,12 @@ import { eventually, kubectl, NODE, ok, ROOT, start } from '../../support/run.ts
 import { commandsUnder } from '../install/support.ts'
 
 /** The last release, whose client must work with this server. The clients of earlier ones need not. */
-const PREVIOUS = 'ef1aad8a'
+const PREVIOUS = 'f25555a2'
 
 const RELEASES = [
   { commit: '2a887e5', simulates: false, initialObjects: '' },
   { commit: '3a7d871', simulates: true, initialObjects: '' },
-  ...['c80f35c0', '46461230', '66ec31b0', 'a5922175', 'de236b8d', '86295422', PREVIOUS].map((commit) => ({
+  ...['c80f35c0', '46461230', '66ec31b0', 'a5922175', 'de236b8d', '86295422', 'ef1aad8a', PREVIOUS].map((commit) => ({
     commit,
     simulates: true,
     initialObjects: 'node/simulated-1\nstorageclass.storage.k8s.io/standard\nendpoints/kubernetes\n',

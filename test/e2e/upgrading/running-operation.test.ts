@@ -13,7 +13,7 @@ import { needs } from '../../support/needs.ts'
 import { kubectl, NODE, ROOT } from '../../support/run.ts'
 import { startOperatorOf } from './operator.ts'
 
-const PREVIOUS = 'ef1aad8a'
+const PREVIOUS = 'f25555a2'
 
 async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
   const release = cleanup.adopt(openBaseline(commit), (it) => it.remove())
@@ -40,6 +40,7 @@ async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
 test.runIf(needs('kubectl', 'git-history')).each([
   ['Replace', PREVIOUS],
   ['Restart', PREVIOUS],
+  ['Restart', 'ef1aad8a'],
   ['Replace', '86295422'],
   ['Restart', '86295422'],
   ['Restart', 'de236b8d'],
@@ -81,7 +82,7 @@ test.runIf(needs('kubectl', 'git-history')).each([
   expect(invariants.violations).toEqual([])
 })
 
-test.runIf(needs('git-history')).each([PREVIOUS, '86295422', 'de236b8d', 'a5922175'])(
+test.runIf(needs('git-history')).each([PREVIOUS, 'ef1aad8a', '86295422', 'de236b8d', 'a5922175'])(
   'a run of `kobe node maintain` that %s began can be resumed',
   async (commit) => {
     await using cleanup = new AsyncDisposableStack()

@@ -142,8 +142,7 @@ test('the record does not grow with the finished nodes, and a killed run repeats
   inCluster({ ...FIVE, chosen: 8 }, async ({ run, cell }) => {
     let most = 0
     cell.api.listeners.push(({ object: { kind, metadata, data } }) => {
-      const text =
-        kind === 'ConfigMap' && metadata.name === RUN_OBJECT.name && (data['run.v2.json'] ?? data['run.v1.json'])
+      const text = kind === 'ConfigMap' && metadata.name === RUN_OBJECT.name && data['run.v2.json']
       if (text) most = Math.max(most, Object.keys(JSON.parse(text).commands).length)
     })
     const killed = await run({ diesWhen: ({ counts }) => counts?.done === 6 })

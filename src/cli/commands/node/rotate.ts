@@ -60,12 +60,7 @@ export const rotateCommand = defineCommand({
     const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
     if (input.options.dryRun === true) return await printDryRun(context, plan)
     const forecast = announcePlan(context, plan, 'Rollout')
-    // The timeout is taken from the request first, because the plan from a server of version 0.6 or earlier does not
-    // say that the drain is forced.
-    const approved = await askBeforeForcing(context, input, {
-      ...plan,
-      forcesDrainAfter: body.drainTimeout ?? plan.forcesDrainAfter,
-    })
+    const approved = await askBeforeForcing(context, input, plan)
     return await createAndFollow(context, params.name, { ...following, forecast }, (idempotencyKey, options) =>
       context.call('rotateCluster', { params, body: { ...body, ...approved, idempotencyKey } }, options),
     )

@@ -130,7 +130,7 @@ async function startCalls(
     // The calls continue for the endpoint delay, so that the last endpoint changes reach kube-proxy while requests are still counted.
     await systemClock.after(request.endpointDelayMs + HEARTBEAT_MS, signal)
     clearInterval(heartbeat)
-    const record = (await client.raw('DELETE', path).catch((error: unknown) => {
+    return (await client.raw('DELETE', path).catch((error: unknown) => {
       if (!isKubeError(error, 'NotFound')) throw error
       throw new UserError('the drill has no result', {
         why: 'the cluster did not hear from this command for a while, and stopped calling the URLs',
@@ -138,12 +138,6 @@ async function startCalls(
         exitCode: EXIT.operationFailed,
       })
     })) as DrillRecord
-    if (Array.isArray(record.pods)) return record
-    throw new UserError('the drill has no result', {
-      why: 'the cluster was started by a release of Kobe before 0.7.0, which does not record when pods were Ready',
-      fix: 'lease a new cluster, and run the drill there',
-      exitCode: EXIT.operationFailed,
-    })
   }
 }
 

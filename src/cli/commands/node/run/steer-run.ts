@@ -88,7 +88,7 @@ function unacknowledged({ life }: RunState, ...advice: string[]): UserError {
       exitCode: EXIT.timeout,
     })
   return new UserError('the run has not acknowledged the request in time', {
-    why: `${workerOf(life)} holds the lock; it may be waiting for a confirmation, or be an earlier release, which takes no requests`,
+    why: `${workerOf(life)} holds the lock; it may be waiting for a confirmation`,
     fix: ['stop it on that machine with Ctrl-C or `kill -INT`; the request stays stored', ...advice].join('. '),
     exitCode: EXIT.timeout,
   })
