@@ -106,7 +106,13 @@ test.runIf(needs('kubectl'))(
       /^team,held_hours,idle_hours\n(.*\n)*payments,0\.\d{4},/,
     )
     const record = `kobe-usage-${await world.host('get clusterpool shared -o jsonpath={.metadata.uid}')}`
-    await world.host(`patch configmap ${record} -p {"binaryData":{"v1.json.gz":"AAAA"}}`)
+    const damaged = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: record },
+      binaryData: { 'v1.json.gz': 'AAAA' },
+    }
+    await world.host('apply --server-side --force-conflicts -f -', JSON.stringify(damaged))
     expect((await admin.cli('pool', 'usage', 'shared')).stderr).toMatch(/found the earlier\s+one damaged/)
   },
 )
