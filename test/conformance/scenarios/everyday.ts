@@ -159,6 +159,7 @@ const STEPS: Readonly<Record<string, readonly Step[]>> = {
     get('/openapi/v3', { save: { url: 'paths.apis/apps/v1.serverRelativeURL' }, statusOnly: true }),
     get('{url}', { pick: ({ openapi }) => openapi, compareHeaders: ['cache-control'] }),
     get('/openapi/v3/apis/apps/v1', { pick: ({ openapi }) => openapi, compareHeaders: ['cache-control'] }),
+    get('/openapi/v3/apis/apps/v1?hash=outdated', { statusOnly: true }),
   ],
   'binding-preconditions': [
     post(PODS, pod('a'), { statusOnly: true, save: { uid: 'metadata.uid' } }),

@@ -49,6 +49,8 @@ export interface Answer {
   readonly expiresAt?: number
   /** The `ETag`, with its quotes. A request that names it in `If-None-Match` gets 304. */
   readonly etag?: string
+  /** The path to which a redirect leads. */
+  readonly location?: string
   /** How long a rejected client should wait before it retries. */
   readonly retryAfterSeconds?: number
   /** Texts of `Warning` headers. */

@@ -174,6 +174,13 @@ function discovery({ core, path, accept, url }: PathRequest): Promise<Answer> {
 
 const YEAR_MS = 365 * 24 * 3_600_000
 
+const movedTo = (location: string): Answer => ({
+  status: 301,
+  location,
+  contentType: 'text/html; charset=utf-8',
+  body: `<a href="${location}">Moved Permanently</a>.\n\n`,
+})
+
 async function openapi(request: PathRequest): Promise<Answer> {
   const [, , version, ...rest] = request.path.split('/')
   if (version === 'v2' && rest.length === 0) return await openapiVersion2(request)
@@ -189,7 +196,9 @@ async function openapi(request: PathRequest): Promise<Answer> {
   if (document === undefined) return { status: 404, contentType: '', body: '' }
   const hash = openapiHash(rest.join('/'), definitions)
   const answer = { status: 200, contentType: JSON_TYPE, body: document, etag: `"${hash}"` }
-  if (request.query.get('hash') !== hash) return answer
+  const asked = request.query.get('hash')
+  if (!asked) return answer
+  if (asked !== hash) return movedTo(`/openapi/v3/${rest.join('/')}?hash=${hash}`)
   return { ...answer, cacheControl: 'public, immutable', expiresAt: core.now() + YEAR_MS }
 }
 

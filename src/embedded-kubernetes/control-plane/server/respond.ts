@@ -46,6 +46,7 @@ function headersOf(answer: Answer, response: ServerResponse): OutgoingHttpHeader
   if (contentType !== '') headers['Content-Type'] = contentType
   if (answer.expiresAt !== undefined) headers['Expires'] = new Date(answer.expiresAt).toUTCString()
   if (answer.etag !== undefined) headers['ETag'] = answer.etag
+  if (answer.location !== undefined) headers['Location'] = answer.location
   const known = response.getHeader('Warning')
   if (warnings.length > 0) headers['Warning'] = warningHeaders(warnings, Array.isArray(known) ? known : [])
   if (answer.retryAfterSeconds !== undefined) headers['Retry-After'] = String(answer.retryAfterSeconds)
