@@ -169,13 +169,35 @@ describe('a simulated kubelet', () => {
   }
   const ends: Array<[string, Pod, number, string[]]> = [
     ['ends in its time', going(), -399, []],
-    ['then goes', going(), -400, ['delete Pod p']],
-    ['never later than its grace period', going(script('stopDelay', '1m'), 1), -1_000, ['delete Pod p']],
+    ['then goes', going(), -400, ['status Pod p', 'delete Pod p']],
+    [
+      'never later than its grace period',
+      going(script('stopDelay', '1m'), 1),
+      -1_000,
+      ['status Pod p', 'delete Pod p'],
+    ],
     ['ignores its end when told so', going(script('ignoreTermination', 'true')), -20_000, []],
-    ['until the grace period is over', going(script('ignoreTermination', 'true'), 1), -1_000, ['delete Pod p']],
+    [
+      'until the grace period is over',
+      going(script('ignoreTermination', 'true'), 1),
+      -1_000,
+      ['status Pod p', 'delete Pod p'],
+    ],
   ]
   it.each(ends)('a pod that goes %s', (_, subject, sinceMs, lines) => {
     expect(summary(plan(subject, sinceMs))).toEqual(lines)
+  })
+
+  it.each([
+    ['Running', 'Succeeded'],
+    ['Pending', 'Failed'],
+  ])('reports a deleted pod that is %s as unready and %s before it goes', (before, phase) => {
+    const subject = going()
+    const conditions = expect.arrayContaining([expect.objectContaining({ type: 'Ready', status: 'False' })])
+    expect(plan({ ...subject, status: { ...subject.status, phase: before } }, -400).actions).toMatchObject([
+      { status: { phase, conditions } },
+      { kind: 'Delete' },
+    ])
   })
 
   it('marks a pod that a finalizer holds as terminated, and deletes it only once', () => {

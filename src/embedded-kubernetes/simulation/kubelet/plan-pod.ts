@@ -1,7 +1,8 @@
 /**
  * Plans what the simulated kubelet does for one pod on its node. The first case that matches applies:
  *
- * - Being deleted: the containers stop after the stop delay, or when the grace period ends. Then the pod is removed.
+ * - Being deleted: the containers stop after the stop delay, or when the grace period ends. The pod gets its final
+ *   phase, and is removed.
  * - `ended`: nothing happens.
  * - `new`: the pod becomes Pending. In a strict cluster, it fails if the node cannot take it.
  * - `init`: the init containers run in order, and each takes one start delay. In a strict cluster, an obstacle such as
@@ -268,9 +269,9 @@ function planEnd(situation: Situation): Plan<'Pod'> {
   const remove: Action<'Pod'> = { kind: 'Delete', type: PODS, object: pod, gracePeriodSeconds: 0 }
   const held = finalizers.length > 0
   return {
-    // If a finalizer keeps the pod, its status is updated first, to show that its containers have stopped.
+    // The last status comes first, because a client may wait for the pod to be unready, and cannot see that once it is gone.
     actions: [
-      ...(held && !isFinished(pod) ? [endStatus(situation)] : []),
+      ...(isFinished(pod) ? [] : [endStatus(situation)]),
       ...(held && deletionGracePeriodSeconds === 0 ? [] : [remove]),
     ],
     notes: [],
@@ -282,7 +283,8 @@ function endStatus(situation: Situation): Action {
   const { startedAt = formatTimestamp(now) } = pod.status?.containerStatuses?.[0]?.state?.running ?? {}
   // A pod that should run to completion has not succeeded if it is stopped early, so it exits with 143, the code for SIGTERM.
   const terminated = (pod.spec.restartPolicy ?? 'Always') === 'Always' ? 0 : 143
-  const exitCode = script.ignoreTermination ? 137 : terminated
+  // A pod that is deleted before its containers have started fails too.
+  const exitCode = script.ignoreTermination || pod.status?.phase !== 'Running' ? 137 : terminated
   const state = { terminated: terminatedState(exitCode, startedAt, now) }
   return write(situation, { phase: exitCode === 0 ? 'Succeeded' : 'Failed', state, ready: false })
 }
