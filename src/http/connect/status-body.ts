@@ -82,7 +82,8 @@ export function statusBody(refusal: Refusal): string {
     apiVersion: 'v1',
     metadata: {},
     status: 'Failure',
-    message: refusal.message,
+    // Some clients look for the word with which Kubernetes answers every 401.
+    message: refusal.status === 401 ? `Unauthorized: ${refusal.message}` : refusal.message,
     ...(reason === undefined ? {} : { reason }),
     code: refusal.status,
     ...(refusal.retryAfterSeconds === undefined ? {} : { details: { retryAfterSeconds: refusal.retryAfterSeconds } }),

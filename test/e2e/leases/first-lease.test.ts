@@ -184,7 +184,7 @@ describe.runIf(needs('kubectl'))('a new user', () => {
     const stale = file('stale.kubeconfig', old)
     const result = await run(KUBECTL, ['--kubeconfig', stale, 'get', 'namespaces'], { env: kobe.env })
     expect(result.code).not.toBe(0)
-    expect(result.stderr).toContain('the token is not valid for this lease')
+    expect(result.stderr).toContain('Unauthorized: the token is not valid for this lease')
   })
 
   test('sees everything on the host API with kubectl', async () => {
