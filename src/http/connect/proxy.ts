@@ -31,6 +31,7 @@ import {
   unreachable,
 } from './status-body.ts'
 import { endableWatch, SpdyExec } from './stream-endings.ts'
+import { withOwnTokenKnown } from './token-review.ts'
 
 export interface ConnectProxy {
   /** Returns the lease, path and token of a request for a leased cluster, or undefined if the request is for Kobe itself. */
@@ -109,7 +110,7 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
 }
 
 function requestHandler(
-  { shutdown, clock }: ConnectProxyDeps,
+  { shutdown, clock, limits }: ConnectProxyDeps,
   visit: ProxiedRequest,
   outgoing: ServerResponse,
 ): Handler {
@@ -117,7 +118,8 @@ function requestHandler(
     ? (answer: IncomingMessage) => endableWatch(answer, shutdown.signal, clock)
     : undefined
   return {
-    pass: (relay) => forward({ ...relay, rewrite }, outgoing),
+    pass: (relay, _, passage) =>
+      forward(withOwnTokenKnown({ ...relay, rewrite }, visit.route, passage, limits.dialTimeoutMs), outgoing),
     refuse: (refusal) => answerRefusal(outgoing, refusal, visit.requestId),
     drop: () => outgoing.destroy(),
   }
@@ -166,7 +168,7 @@ function relayOf(deps: ConnectProxyDeps, visit: ProxiedRequest, { guest }: Autho
 
 interface Handler {
   /** Forwards the request to the cluster, and returns the HTTP status once forwarding is complete. */
-  pass(relay: Relay, request: OpenRequest): Promise<number>
+  pass(relay: Relay, request: OpenRequest, passage: AuthorizedAccess): Promise<number>
   /** Sends a refusal to the client. Returns false if that is impossible, because the response has started or the client has gone. */
   refuse(refusal: Refusal): boolean
   drop(): void
@@ -193,7 +195,7 @@ async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handl
       use.begin(passage.leaseName),
       deps.shutdown.track(request),
     )
-    const status = await handler.pass(relayOf(deps, visit, passage), request)
+    const status = await handler.pass(relayOf(deps, visit, passage), request, passage)
     metrics.connectOutcomes.inc({ outcome: 'ok' })
     audit(deps.log, 'connect', auditFields(deps, visit, visit.ended ? { status, cut: true } : { status }))
   } catch (error) {

@@ -105,7 +105,8 @@ async function readKeyIds(guest: Guest): Promise<readonly unknown[]> {
   return Array.isArray(keys) ? keys.map((key) => member(key, 'kid')) : []
 }
 
-async function ask(guest: Guest, path: string, timeoutMs: number, body?: object): Promise<unknown> {
+/** Sends a request of the proxy's own to a leased cluster, and returns its JSON. @throws ConnectError if it fails. */
+export async function ask(guest: Guest, path: string, timeoutMs: number, body?: object): Promise<unknown> {
   try {
     const response = await fetchFrom(destinationIn(guest, path), AbortSignal.timeout(timeoutMs), body)
     const content = await readBounded(response)

@@ -129,6 +129,25 @@ describe.runIf(needs('kubectl'))('a new user', () => {
     expect(await guest('api-resources', '--api-group=example.com')).toContain('widgets')
   })
 
+  test('finds out who it is with a TokenReview of its own token, and of no other', async () => {
+    const token = await guest('config', 'view', '--raw', '-o', 'jsonpath={..token}')
+    const review = async (spec: object) => {
+      const manifest = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec })
+      return JSON.parse(await guest('create', '-f', file('review.json', manifest), '-o', 'json')).status
+    }
+    const { userInfo } = JSON.parse(await guest('auth', 'whoami', '-o', 'json')).status
+    expect(await review({ token })).toEqual({ authenticated: true, user: userInfo })
+    for (const spec of [{ token: `${token}0` }, { token, audiences: ['vault'] }])
+      expect(await review(spec)).toEqual({ user: {}, error: 'invalid bearer token' })
+  })
+
+  test('follows the redirect of an OpenAPI URL with an outdated hash', async () => {
+    const args = ['--kubeconfig', lease.kubeconfigPath, 'get', '--raw', '/openapi/v3/apis/apps/v1?hash=old', '-v=6']
+    const { stdout, stderr } = await run(KUBECTL, args, { env: kobe.env })
+    expect(stderr).toMatch(/hash=old.*301 Moved.*\n.*apps\/v1\?hash=[0-9A-F]+.*200 OK/)
+    expect(JSON.parse(stdout).openapi).toBe('3.0.0')
+  })
+
   test('is told which field is wrong when a custom resource is invalid', async () => {
     const bad = file('bad.yaml', WIDGET.replace('size: 3', 'size: 0'))
     const result = await run(KUBECTL, ['--kubeconfig', lease.kubeconfigPath, 'apply', '-f', bad], { env: kobe.env })
