@@ -171,9 +171,9 @@ module.exports = {
       'container-node/ runs inside a member, and knows no operator.',
       '^src/backends/embedded/container-node/',
       [
-        '^src/(api|kube|pki|backends/embedded/records)/',
+        '^src/(api|kube|pki|core/network-policy|backends/embedded/records)/',
         '^src/backends/embedded/git-version',
-        '^src/net/write-file',
+        '^src/net/(write-file|bounded-read)',
         `${EMBEDDED}(control-plane|workload-controllers|cluster-dns)/`,
       ],
     ),

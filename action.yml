@@ -9,7 +9,7 @@ inputs:
   strict:
     description: With true, pods on a Kobe that is started on the runner wait where Kubernetes would not start them, and such a pod fails the job. Default is false.
   fail-on-no-effect:
-    description: With true, a job fails if it has used a feature without effect in its embedded cluster, such as a NetworkPolicy. Default is false, which warns.
+    description: With true, a job fails if it has used a feature without effect in its embedded cluster, such as an unenforced NetworkPolicy. Default is false, which warns.
   pool-file:
     description: The file of an embedded ClusterPool for a Kobe that is started on the runner. Default is a pool with one node and no addons.
   containers:

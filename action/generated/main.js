@@ -1402,6 +1402,7 @@ const NODE_API = {
 	machines: `${root}/kobemachines`,
 	health: `${root}/workers-running`,
 	logs: `${root}/logs`,
+	isolatedPods: `${root}/isolated-pods`,
 	report: `${root}/report`,
 	drills: `${root}/drills`
 };
@@ -1607,6 +1608,7 @@ async function collect(guest, options) {
 	const resources = { events: await listEvents(bundle, half()) };
 	for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half());
 	const { custom, skipped, statuses, hasNodeApi } = await discover(bundle, Object.keys(resources));
+	const isolatedPods = hasNodeApi ? await readIsolatedPods(bundle) : [];
 	const maxBytes = half();
 	for (const [name, path] of custom) {
 		const items = await bundle.list(name, `${path}?`, redactCustom, maxBytes);
@@ -1621,8 +1623,14 @@ async function collect(guest, options) {
 		logs,
 		omitted: bundle.omitted,
 		skipped,
-		...withStatus.length > 0 && { withStatus }
+		...withStatus.length > 0 && { withStatus },
+		...isolatedPods.length > 0 && { isolatedPods }
 	};
+}
+async function readIsolatedPods(bundle) {
+	const what = "the packets that NetworkPolicies have dropped";
+	const { body } = await bundle.read(what, () => NODE_API.isolatedPods);
+	return Array.isArray(body) && bundle.reserve(what, sizeOf(body)) ? body : [];
 }
 async function listEvents(bundle, maxBytes) {
 	const list = (what, selector) => bundle.list(what, `/api/v1/events?fieldSelector=${encodeURIComponent(selector)}&`, redact, maxBytes);
@@ -1789,7 +1797,7 @@ const fields = (value) => isRecord(value) ? value : {};
 const each = (value) => Array.isArray(value) ? value.filter(isRecord) : [];
 const texts = (separator, ...parts) => parts.filter((part) => typeof part === "string" && part !== "").join(separator);
 const nameOf$1 = ({ namespace, name }) => texts("/", namespace, name);
-function summarize({ resources, logs = [], withStatus = [] }, told = []) {
+function summarize({ resources, logs = [], withStatus = [], isolatedPods }, told = []) {
 	const events = lastEvents(each(resources["events"]));
 	const troubled = Object.entries(resources).reverse().flatMap(([kind, objects]) => each(objects).flatMap((object) => {
 		const isUntouched = withStatus.includes(kind) && isDefaultStatus(fields(object["status"]));
@@ -1825,6 +1833,7 @@ function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 		...lines,
 		...more,
 		...unfinishedJobs(each(resources["pods"]), logs).slice(0, MAX_WARNINGS),
+		...policyLines(each(isolatedPods)),
 		...others.slice(-5).map(describeWarning)
 	].map((line) => shortened(line.replace(/\s+/g, " ")));
 }
@@ -1839,6 +1848,26 @@ function unfinishedJobs(pods, logs) {
 			namespace
 		})}`, line) : [];
 	});
+}
+const DROPPED = {
+	egress: "outgoing packet",
+	dns: "DNS packet",
+	ingress: "incoming packet"
+};
+function policyLines(pods) {
+	const dropsOf = (group) => Object.entries(DROPPED).flatMap(([kind, noun]) => {
+		const packets = group.reduce((sum, { dropped }) => sum + (Number(fields(dropped)[kind]) || 0), 0);
+		return packets > 0 ? plural(packets, noun) : [];
+	});
+	const hasDrops = (pod) => dropsOf([pod]).length > 0;
+	const sorted = pods.toSorted((a, b) => Number(hasDrops(b)) - Number(hasDrops(a)));
+	const groups = [...Map.groupBy(sorted, (pod) => `${hasDrops(pod)} ${pod["policies"]}`).values()];
+	const lines = groups.slice(0, MAX_WARNINGS).map((group) => {
+		const policies = someOf([group[0]?.["policies"]].flat().map(String));
+		return `isolated: pods ${someOf(group.map(({ pod }) => String(pod)), 2)}: networkpolicies ${policies} dropped ${dropsOf(group).join(", ") || "no packet"}`;
+	});
+	const more = groups.slice(MAX_WARNINGS).flat().length;
+	return more > 0 ? [...lines, `isolated: ${plural(more, "more pod")}`] : lines;
 }
 const isDefaultStatus = (status) => Object.keys(status).length === 0 || Number(status["observedGeneration"]) < 1;
 const isAbout = (event, { uid }) => uid !== void 0 && fields(event["involvedObject"])["uid"] === uid;

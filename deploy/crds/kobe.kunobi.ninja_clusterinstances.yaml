@@ -742,6 +742,12 @@ spec:
                           minimum: 1
                           maximum: 100
                           type: integer
+                        networkPolicies:
+                          type: string
+                          enum:
+                            - enforce
+                            - ignore
+                          description: "With `workloads: containers`, `ignore` leaves NetworkPolicies to an engine that you install. Default: `enforce`."
                         ownerPermissions:
                           type: string
                           enum:
@@ -2429,6 +2435,12 @@ spec:
                               minimum: 1
                               maximum: 100
                               type: integer
+                            networkPolicies:
+                              type: string
+                              enum:
+                                - enforce
+                                - ignore
+                              description: "With `workloads: containers`, `ignore` leaves NetworkPolicies to an engine that you install. Default: `enforce`."
                             ownerPermissions:
                               type: string
                               enum:

@@ -769,6 +769,12 @@ spec:
                           minimum: 1
                           maximum: 100
                           type: integer
+                        networkPolicies:
+                          type: string
+                          enum:
+                            - enforce
+                            - ignore
+                          description: "With `workloads: containers`, `ignore` leaves NetworkPolicies to an engine that you install. Default: `enforce`."
                         ownerPermissions:
                           type: string
                           enum:

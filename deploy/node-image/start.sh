@@ -61,7 +61,8 @@ prepare_network() {
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [
   {"type": "ptp", "mtu": $(</sys/class/net/eth0/mtu),
    "ipam": {"type": "host-local", "subnet": "10.244.$index.0/24", "routes": [{"dst": "0.0.0.0/0"}]}},
-  {"type": "portmap", "capabilities": {"portMappings": true}}]}
+  {"type": "portmap", "capabilities": {"portMappings": true}},
+  {"type": "announce-pod.sh"}]}
 JSON
 }
 

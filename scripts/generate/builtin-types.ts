@@ -33,7 +33,7 @@ const KINDS = {
     'Service',
   ],
   discovery: ['EndpointSlice'],
-  networking: ['Ingress', 'ServiceCIDR'],
+  networking: ['Ingress', 'NetworkPolicy', 'ServiceCIDR'],
   policy: ['PodDisruptionBudget'],
   rbac: ['Role', 'RoleBinding'],
   storage: ['CSINode', 'StorageClass', 'VolumeAttachment'],

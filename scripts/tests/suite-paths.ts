@@ -150,6 +150,7 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
     REAL_PODS,
     'src/{client/load-images,net/tar}.ts',
     'src/{core,cli/commands/node}/drill/**',
+    'src/core/network-policy/**',
     'src/api/{api-server-flags,kubernetes-versions,node-api}.ts',
     'scripts/{engine,node-image}/**',
     'deploy/node-image/**',

@@ -14,6 +14,8 @@ export const NODE_API = {
   health: `${root}/workers-running`,
   /** A GET of this path returns a `ProgramLog` for each program in the member. */
   logs: `${root}/logs`,
+  /** A GET of this path returns an `IsolatedPod` for each pod that an enforced NetworkPolicy affects or has affected. */
+  isolatedPods: `${root}/isolated-pods`,
   /** A GET of this path returns the final `SimulationReport`. */
   report: `${root}/report`,
   /**
@@ -36,6 +38,16 @@ export interface Power {
 }
 
 export type ProgramLog = Readonly<Record<'node' | 'program' | 'text', string>>
+
+/** The numbers of packets that NetworkPolicies have dropped: those to a pod, its DNS queries, and its other packets. */
+export type Dropped = Readonly<Record<'ingress' | 'dns' | 'egress', number>>
+
+export interface IsolatedPod {
+  /** The pod and its policies are named as `namespace/name`. */
+  readonly pod: string
+  readonly policies: readonly string[]
+  readonly dropped: Dropped
+}
 
 export interface DrillRequest {
   /** The URLs to call, each with the cluster IP of its Service. */

@@ -61,6 +61,8 @@ export interface Collected {
   readonly skipped: readonly string[]
   /** The collected custom kinds that have the subresource `status`, if there are any. */
   readonly withStatus?: readonly string[]
+  /** The `IsolatedPod`s of a member with containers, if there are any. The cluster may have sent another shape. */
+  readonly isolatedPods?: readonly unknown[]
 }
 
 /**
@@ -73,6 +75,7 @@ export async function collect(guest: Guest, options: CollectOptions): Promise<Co
   const resources: Record<string, object[]> = { events: await listEvents(bundle, half()) }
   for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half())
   const { custom, skipped, statuses, hasNodeApi } = await discover(bundle, Object.keys(resources))
+  const isolatedPods = hasNodeApi ? await readIsolatedPods(bundle) : []
   // All custom kinds together may take half of the remaining space.
   const maxBytes = half()
   for (const [name, path] of custom) {
@@ -85,7 +88,20 @@ export async function collect(guest: Guest, options: CollectOptions): Promise<Co
   const withStatus = [...custom]
     .filter(([name, path]) => name in resources && statuses.has(`${path}/status`))
     .map(([name]) => name)
-  return { resources, logs, omitted: bundle.omitted, skipped, ...(withStatus.length > 0 && { withStatus }) }
+  return {
+    resources,
+    logs,
+    omitted: bundle.omitted,
+    skipped,
+    ...(withStatus.length > 0 && { withStatus }),
+    ...(isolatedPods.length > 0 && { isolatedPods }),
+  }
+}
+
+async function readIsolatedPods(bundle: Bundle): Promise<unknown[]> {
+  const what = 'the packets that NetworkPolicies have dropped'
+  const { body } = await bundle.read(what, () => NODE_API.isolatedPods)
+  return Array.isArray(body) && bundle.reserve(what, sizeOf(body)) ? body : []
 }
 
 /** Lists the Events of all namespaces. Warnings are read first, so that normal Events do not use up their space. */

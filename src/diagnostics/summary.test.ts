@@ -85,3 +85,17 @@ test('a pod that has been placed since is not blamed for its wait', () => {
   const pods = [{ metadata: { name: 'placed', uid: 'placed' }, spec: { nodeName: 'n1' }, status: { phase: 'Running' } }]
   expect(summarize({ resources: { events, pods } })).toEqual(['warning: Pod gone: FailedScheduling'])
 })
+
+test('it names the policies of isolated pods, and begins with those that have lost packets', () => {
+  const isolated = (pod: string, policies: string[], dropped: object = {}) => ({ pod, policies, dropped })
+  const isolatedPods = [
+    isolated('shop/db', ['shop/deny']),
+    isolated('shop/web-1', ['shop/deny', 'shop/web'], { egress: 2, dns: 1 }),
+    isolated('shop/web-2', ['shop/deny', 'shop/web'], { egress: 3 }),
+    null,
+  ]
+  expect(summarize({ resources: {}, isolatedPods })).toEqual([
+    'isolated: pods shop/web-1, shop/web-2: networkpolicies shop/deny, shop/web dropped 5 outgoing packets, 1 DNS packet',
+    'isolated: pods shop/db: networkpolicies shop/deny dropped no packet',
+  ])
+})

@@ -5,6 +5,7 @@
 
 import { causesOf, type PodCause } from '../api/pod-causes.ts'
 import { isRecord } from '../base/is-record.ts'
+import { plural } from '../base/plural.ts'
 import { someOf } from '../base/some-of.ts'
 import type { Collected } from './collect.ts'
 
@@ -31,7 +32,7 @@ const nameOf = ({ namespace, name }: Fields): string => texts('/', namespace, na
  * the causes that the user has already seen, are left out.
  */
 export function summarize(
-  { resources, logs = [], withStatus = [] }: Pick<Collected, 'resources'> & Partial<Collected>,
+  { resources, logs = [], withStatus = [], isolatedPods }: Pick<Collected, 'resources'> & Partial<Collected>,
   told: readonly string[] = [],
 ): string[] {
   const events = lastEvents(each(resources['events']))
@@ -87,6 +88,7 @@ export function summarize(
     ...lines,
     ...more,
     ...unfinishedJobs(each(resources['pods']), logs).slice(0, MAX_WARNINGS),
+    ...policyLines(each(isolatedPods)),
     ...others.slice(-MAX_WARNINGS).map(describeWarning),
   ].map((line) => shortened(line.replace(/\s+/g, ' ')))
 }
@@ -108,6 +110,30 @@ function unfinishedJobs(pods: readonly Fields[], logs: Collected['logs']): strin
       .at(-1)
     return job ? texts(': its log ends with: ', `not finished: jobs ${nameOf({ ...job, namespace })}`, line) : []
   })
+}
+
+const DROPPED = { egress: 'outgoing packet', dns: 'DNS packet', ingress: 'incoming packet' }
+
+/** Returns a line for each group of pods with the same NetworkPolicies. Pods that have lost packets come first. */
+function policyLines(pods: readonly Fields[]): string[] {
+  const dropsOf = (group: readonly Fields[]): string[] =>
+    Object.entries(DROPPED).flatMap(([kind, noun]) => {
+      const packets = group.reduce((sum, { dropped }) => sum + (Number(fields(dropped)[kind]) || 0), 0)
+      return packets > 0 ? plural(packets, noun) : []
+    })
+  const hasDrops = (pod: Fields): boolean => dropsOf([pod]).length > 0
+  const sorted = pods.toSorted((a, b) => Number(hasDrops(b)) - Number(hasDrops(a)))
+  const groups = [...Map.groupBy(sorted, (pod) => `${hasDrops(pod)} ${pod['policies']}`).values()]
+  const lines = groups.slice(0, MAX_WARNINGS).map((group) => {
+    const policies = someOf([group[0]?.['policies']].flat().map(String))
+    const names = someOf(
+      group.map(({ pod }) => String(pod)),
+      2,
+    )
+    return `isolated: pods ${names}: networkpolicies ${policies} dropped ${dropsOf(group).join(', ') || 'no packet'}`
+  })
+  const more = groups.slice(MAX_WARNINGS).flat().length
+  return more > 0 ? [...lines, `isolated: ${plural(more, 'more pod')}`] : lines
 }
 
 const isDefaultStatus = (status: Fields): boolean =>

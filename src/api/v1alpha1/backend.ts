@@ -80,6 +80,12 @@ const EmbeddedSchema = object("Embedded: each member is a separate API server on
       { minimum: 1, maximum: 100 },
     ),
   ),
+  networkPolicies: optional(
+    choice(
+      ['enforce', 'ignore'],
+      'With `workloads: containers`, `ignore` leaves NetworkPolicies to an engine that you install. Default: `enforce`.',
+    ),
+  ),
   ownerPermissions: optional(
     choice(
       ['ignore', 'enforce'],

@@ -43,3 +43,17 @@ test('containers must be allowed, and their image counts only for their pools', 
   expect(without.unsupported?.(target)[0]?.what).toContain('--containers')
   expect(await without.ensure(target)).toMatchObject({ state: 'Failed', reason: 'Unsupported' })
 })
+
+test('turning off NetworkPolicies replaces members, and only containers can enforce them', ({ onTestFinished }) => {
+  const containers = { engine: { name: 'docker' }, image: 'a' } as const
+  const backend = createEmbeddedBackend({ stateDir: 'never-written', containers, clock: systemClock, log: silentLog })
+  onTestFinished(() => backend.close())
+  const cluster = { ...aPool().spec.cluster, version: 'v1.36.3' }
+  const specOf = (more: object) =>
+    ({ type: 'embedded', embedded: { isolation: 'process', storage: 'memory', ...more } }) as const
+  const fingerprint = (more: object) => backend.fingerprint(specOf({ workloads: 'containers', ...more }), cluster)
+  expect(fingerprint({ networkPolicies: 'enforce' })).toEqual(fingerprint({}))
+  expect(fingerprint({ networkPolicies: 'ignore' })).not.toEqual(fingerprint({}))
+  const target = { namespace: 'a', name: 'a', uid: 'a', cluster, backend: specOf({ networkPolicies: 'enforce' }) }
+  expect(backend.unsupported?.(target)).toMatchObject([{ path: 'spec.backend.embedded.networkPolicies' }])
+})

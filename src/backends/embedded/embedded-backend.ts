@@ -40,6 +40,7 @@ import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts
 import { lostMember } from './lifecycle/lost-member.ts'
 import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
 import {
+  ignoresPolicies,
   serverArgsOf,
   settings,
   simulationOf,
@@ -203,6 +204,7 @@ function fingerprint(
     buildVersion: options.buildVersion,
     nodeImage: runsContainers(spec) ? options.containers?.image : undefined,
     upstream: upstreamOf(spec),
+    ignoresPolicies: ignoresPolicies(spec),
     simulatedNodes,
     simulation: simulationOf(spec),
     strictWebhooks: strictWebhooks(spec),
@@ -247,6 +249,7 @@ function launchSpecOf(target: MemberTarget, version: string, options: EmbeddedBa
             stateDir: realpathSync(options.stateDir),
             registryMirrors: target.cluster.registryMirrors ?? {},
             serverArgs: serverArgsOf(target.backend, target.cluster)?.passed,
+            ignoresPolicies: ignoresPolicies(target.backend),
           },
         }
       : { host: options.host }),

@@ -51,14 +51,15 @@ const OF_SIMULATION = [
 export const NOT_ALLOWED = 'this Kobe was not started with `kobe up --containers`'
 
 export function unsupportedWithContainers(backend: MemberTarget['backend'], isAllowed: boolean): UnsupportedSetting[] {
-  const { isolation, nodes = 1, unservedWebhooks, controlPlane } = backend.embedded ?? {}
+  const { isolation, nodes = 1, unservedWebhooks, controlPlane, networkPolicies } = backend.embedded ?? {}
   const isUpstream = controlPlane === 'upstream'
   if (!runsContainers(backend))
-    return isUpstream
-      ? [{ path: 'spec.backend.embedded.controlPlane', what: 'upstream without workloads: containers' }]
-      : []
+    return refusals({
+      controlPlane: isUpstream && 'upstream without workloads: containers',
+      networkPolicies: networkPolicies === 'enforce' && 'enforcing NetworkPolicies without workloads: containers',
+    })
   const simulated = 'a setting of the simulation together with containers'
-  const refused = {
+  return refusals({
     workloads: !isAllowed && 'containers unless Kobe is started with --containers',
     isolation: isolation === 'shared' && 'containers in a shared process',
     nodes: isUpstream
@@ -66,11 +67,12 @@ export function unsupportedWithContainers(backend: MemberTarget['backend'], isAl
       : nodes > 1 && 'containers on more than one node without controlPlane: upstream',
     ...Object.fromEntries(OF_SIMULATION.map((name) => [name, backend.embedded?.[name] && simulated])),
     unservedWebhooks: unservedWebhooks === 'skip' && simulated,
-  }
-  return Object.entries(refused).flatMap(([name, what]) =>
-    what ? { path: `spec.backend.embedded.${name}`, what } : [],
-  )
+  })
 }
+
+/** Turns the fields of `spec.backend.embedded` that have a text into unsupported settings. */
+const refusals = (fields: Readonly<Record<string, string | false>>): UnsupportedSetting[] =>
+  Object.entries(fields).flatMap(([name, what]) => (what ? { path: `spec.backend.embedded.${name}`, what } : []))
 
 export function ignoredSettings({
   backend,

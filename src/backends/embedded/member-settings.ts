@@ -39,6 +39,9 @@ function sortedTexts(map: Readonly<Record<string, unknown>> = {}): Record<string
   return entries.length > 0 ? Object.fromEntries(entries.sort()) : undefined
 }
 
+export const ignoresPolicies = (spec: BackendSpec): true | undefined =>
+  (runsContainers(spec) && spec.embedded?.networkPolicies === 'ignore') || undefined
+
 export const strictWebhooks = ({ embedded }: BackendSpec): true | undefined =>
   embedded?.unservedWebhooks === 'fail' || undefined
 

@@ -99,6 +99,7 @@ export interface OptionValues {
   readonly ifRequired?: boolean
   readonly ignoreFlag?: readonly string[]
   readonly ignoreLocks?: boolean
+  readonly ignoreNetworkPolicies?: boolean
   readonly image?: readonly string[] | string
   readonly inCluster?: boolean
   readonly install?: string

@@ -4,7 +4,8 @@
  */
 
 const GROUPS = {
-  'Clusters on this machine': /^(local|pool-file|no-pool|containers|kubernetes|nodes|strict|simulate-nodes|demo)$/,
+  'Clusters on this machine':
+    /^(local|pool-file|no-pool|containers|kubernetes|nodes|ignore-network-policies|strict|simulate-nodes|demo)$/,
   'Checks of simulated pods': /^(assume-present|assume-ready|declared-only|fail-on-references)$/,
   'The lease': /^(ttl|name|from|from-file|fresh|metadata|ensure|keepalive|idle-timeout)$/,
   'Which nodes': /^(group|node|zone|label|older-than|if-.*)$/,

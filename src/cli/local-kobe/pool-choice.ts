@@ -36,6 +36,10 @@ export const POOL_CHOICE_OPTIONS = [
     flags: '--nodes <count>',
     description: `with --kubernetes: up to ${MAX_REAL_NODES} nodes, of which the first is the control node`,
   },
+  {
+    flags: '--ignore-network-policies',
+    description: 'with real pods: leave NetworkPolicies to an engine that you install',
+  },
 ] as const
 
 export const CHECK_OPTIONS = [
@@ -87,6 +91,15 @@ function upstreamChoice(input: CommandInput): Pick<PoolChoice, 'kubernetes' | 'n
   throw usageError(`--nodes does not accept ${JSON.stringify(count)}`, `pass a number from 1 to ${MAX_REAL_NODES}`)
 }
 
+function policyChoice({ options }: CommandInput, hasRealPods: boolean): Pick<PoolChoice, 'ignoreNetworkPolicies'> {
+  if (options.ignoreNetworkPolicies !== true) return {}
+  if (hasRealPods) return { ignoreNetworkPolicies: true }
+  throw usageError(
+    '--ignore-network-policies needs --containers or --kubernetes',
+    'add one of them, or leave it out, because no policy is enforced for simulated pods',
+  )
+}
+
 export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolChoice {
   const file = stringOption(input, 'poolFile')
   const upstream = upstreamChoice(input)
@@ -106,6 +119,7 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
   return {
     ...upstream,
     ...(real && { containers: true }),
+    ...policyChoice(input, real !== undefined),
     ...(file !== undefined && { poolFile: resolve(cwd, file) }),
     ...((input.options.strict === true || checks.failOnReferences) && { strict: true }),
     ...(Object.keys(checks).length > 0 && { checks }),

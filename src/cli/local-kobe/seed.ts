@@ -110,21 +110,24 @@ export interface PoolChoice {
   /** The exact Kubernetes version of `--kubernetes`. Setting it implies `containers`. */
   readonly kubernetes?: string | undefined
   readonly nodes?: number | undefined
+  readonly ignoreNetworkPolicies?: true | undefined
   /** The settings of `--assume-present` and related flags, which only `kobe with-lease` has. */
   readonly checks?: CheckChoice | undefined
 }
 
-/** Returns the fields of `spec.backend.embedded` that `--strict`, `--containers`, `--kubernetes` and `--nodes` set. */
+/** Returns the fields of `spec.backend.embedded` that options such as `--strict` and `--containers` set. */
 export const chosenFields = ({
   strict,
   containers,
   kubernetes,
   nodes,
+  ignoreNetworkPolicies,
 }: PoolChoice): Partial<NonNullable<Backend['embedded']>> => ({
   ...(strict && { strict }),
   ...(containers && { workloads: 'containers' }),
   ...(kubernetes && { controlPlane: 'upstream' }),
   ...(nodes && { nodes }),
+  ...(ignoreNetworkPolicies && { networkPolicies: 'ignore' }),
 })
 
 interface FirstPoolOptions extends PoolChoice {

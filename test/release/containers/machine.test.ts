@@ -92,11 +92,11 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     world.write('pool.yaml', 'kind: ClusterPool\nspec: {cluster: {version: v1.35.0}}')
     world.write('job.sh', IGNORED)
     const { code, stderr } = await world.attempt(
-      `docker tag shop:dev shop; ${LOCAL} --pool-file pool.yaml --load shop:dev --load shop --report-dir reports -- sh -e job.sh`,
+      `docker tag shop:dev shop; ${LOCAL} --ignore-network-policies --pool-file pool.yaml --load shop:dev --load shop --report-dir reports -- sh -e job.sh`,
     )
     const expected = [
       'v1.35.0 only sets what /version reports',
-      'all traffic was allowed (NetworkPolicy default/deny)',
+      'enforcement is turned off (NetworkPolicy default/deny)',
       'no workload was scaled',
       'VolumeAttachments',
       'hostUsers: false',

@@ -18,24 +18,29 @@ describe.runIf(needs('docker'))('under docker', () => {
   }, 180_000)
   afterAll(() => world?.[Symbol.asyncDispose]())
 
-  describe.each(['--containers', '--kubernetes default'])('with %s, a NetworkPolicy', (option) => {
-    const job = (script: string) => {
-      world.write('job.sh', script)
-      return world.attempt(`kobe with-lease --local ${option} --load shop:dev --fail-on-no-effect -- sh -e job.sh`)
-    }
+  describe.each(['--containers', '--kubernetes default'])(
+    'with %s and without enforcement, a NetworkPolicy',
+    (option) => {
+      const job = (script: string) => {
+        world.write('job.sh', script)
+        return world.attempt(
+          `kobe with-lease --local ${option} --ignore-network-policies --load shop:dev --fail-on-no-effect -- sh -e job.sh`,
+        )
+      }
 
-    test('is warned of at once, and fails the job', async () => {
-      const { code, stderr } = await job(DENY('deny'))
-      expect(stderr).toMatch(/^Warning: nothing enforces.*^kobe: error: NoEffect: .*NetworkPolicy default.deny/ms)
-      expect(code).toBe(1)
-    })
+      test('is warned of at once, and fails the job', async () => {
+        const { code, stderr } = await job(DENY('deny'))
+        expect(stderr).toMatch(/^Warning: nothing enforces.*^kobe: error: NoEffect: .*NetworkPolicy default.deny/ms)
+        expect(code).toBe(1)
+      })
 
-    test('passes once the job has installed a policy engine', async () => {
-      const quiet = `${DENY('later')} --dry-run=server --warnings-as-errors`
-      const { code, stderr } = await job(`${DENY('early')}\n${ENGINE}\nuntil ${quiet}; do :; done`)
-      expect([code, stderr]).toEqual([0, expect.not.stringContaining('NoEffect')])
-    })
-  })
+      test('passes once the job has installed a policy engine', async () => {
+        const quiet = `${DENY('later')} --dry-run=server --warnings-as-errors`
+        const { code, stderr } = await job(`${DENY('early')}\n${ENGINE}\nuntil ${quiet}; do :; done`)
+        expect([code, stderr]).toEqual([0, expect.not.stringContaining('NoEffect')])
+      })
+    },
+  )
 
   test('kobe load takes several archives, refuses joined ones, and names the remedy for a worker that is off', async () => {
     for (const name of ['a', 'b']) await world.build(`${name}:1`, name)

@@ -719,6 +719,11 @@ export interface HostPathVolumeSource {
   readonly type?: string
 }
 
+export interface IPBlock {
+  readonly cidr: string
+  readonly except?: ReadonlyArray<string>
+}
+
 export interface ISCSIPersistentVolumeSource {
   readonly chapAuthDiscovery?: boolean
   readonly chapAuthSession?: boolean
@@ -1043,6 +1048,39 @@ export interface NamespaceSpec {
 export interface NamespaceStatus {
   readonly conditions?: ReadonlyArray<NamespaceCondition>
   readonly phase?: string
+}
+
+export interface NetworkPolicy extends KubeObject {
+  readonly spec?: NetworkPolicySpec
+}
+
+export interface NetworkPolicyEgressRule {
+  readonly ports?: ReadonlyArray<NetworkPolicyPort>
+  readonly to?: ReadonlyArray<NetworkPolicyPeer>
+}
+
+export interface NetworkPolicyIngressRule {
+  readonly from?: ReadonlyArray<NetworkPolicyPeer>
+  readonly ports?: ReadonlyArray<NetworkPolicyPort>
+}
+
+export interface NetworkPolicyPeer {
+  readonly ipBlock?: IPBlock
+  readonly namespaceSelector?: LabelSelector
+  readonly podSelector?: LabelSelector
+}
+
+export interface NetworkPolicyPort {
+  readonly endPort?: number
+  readonly port?: number | string
+  readonly protocol?: string
+}
+
+export interface NetworkPolicySpec {
+  readonly egress?: ReadonlyArray<NetworkPolicyEgressRule>
+  readonly ingress?: ReadonlyArray<NetworkPolicyIngressRule>
+  readonly podSelector?: LabelSelector
+  readonly policyTypes?: ReadonlyArray<string>
 }
 
 export interface Node extends KubeObject {

@@ -23,7 +23,7 @@ import type { SuitableEngine } from './suitable-engine.ts'
 export const NODE_IMAGE_FILE = `kobe-node-${KOBE_VERSION}-linux-amd64.tar.gz`
 
 const RECIPE_FOLDER = join(PACKAGE_ROOT, 'deploy', 'node-image')
-const RECIPE = ['Dockerfile', 'start.sh']
+const RECIPE = ['Dockerfile', 'start.sh', 'announce-pod.sh']
 const FREE_SPACE = "check the free space on the engine's disk"
 const SUMS = 'SHA256SUMS'
 const HOW_TO_GET = `set KOBE_RELEASE to the folder or base URL of the release that has ${NODE_IMAGE_FILE} and ${SUMS}, or to none to build the image`
@@ -121,8 +121,8 @@ async function load(engine: Engine, source: string, folder: string, work: Work):
 }
 
 /**
- * Copies the Dockerfile and the start script into `folder`. They are made executable, because npm does not keep the
- * script's permissions.
+ * Copies the Dockerfile and its scripts into `folder`. They are made executable, because npm does not keep the
+ * scripts' permissions.
  */
 export function copyRecipeTo(folder: string): void {
   for (const name of RECIPE) {

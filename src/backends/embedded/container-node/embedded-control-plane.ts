@@ -43,7 +43,7 @@ export async function startEmbedded(cluster: Cluster, review: JobReview): Promis
     serviceRange: services.cidr,
     tokens: [...identities.values()],
     simulationReport: (isFinal: boolean) => review.report(isFinal),
-    onNetworkPolicy: () => review.policyEngines.warning(),
+    onNetworkPolicy: () => review.networkPolicies.warning(),
     initialObjects: () => [
       COMPONENT_RIGHTS,
       ...serviceRanges([services.cidr]),

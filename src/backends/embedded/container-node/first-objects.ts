@@ -15,7 +15,7 @@ import type { Cluster } from './cluster.ts'
 import { OWN_SERVICE } from './cluster.ts'
 import { STORAGE_CLASS } from './volumes.ts'
 
-const DNS_PORTS = [
+export const DNS_PORTS = [
   { name: 'dns', port: 53, protocol: 'UDP' as const },
   { name: 'dns-tcp', port: 53, protocol: 'TCP' as const },
 ]
@@ -24,7 +24,7 @@ const DNS_PORTS = [
  * The `kube-dns` Service. Pods send their queries directly to the node, but programs such as nginx are often configured
  * with this Service's name.
  */
-const DNS_SERVICE = {
+export const DNS_SERVICE = {
   metadata: { namespace: 'kube-system', name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' } },
   spec: { ports: DNS_PORTS },
 }

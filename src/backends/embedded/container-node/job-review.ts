@@ -18,7 +18,6 @@ import {
   NO_EFFECT,
   NO_FINDINGS,
   type SimulationReport,
-  UNENFORCED_POLICY,
 } from '../../../api/simulation-report.ts'
 import { fullName } from '../../../base/image-name.ts'
 import { labelsMatch } from '../../../base/label-selector.ts'
@@ -28,7 +27,7 @@ import { createInformer } from '../../../kube/cache/informer.ts'
 import { EMBEDDED_VERSION, versionNotice } from '../git-version.ts'
 import type { NodeStart } from '../records/node-link.ts'
 import { imagesOnNode } from './images.ts'
-import { PolicyEngines } from './network-policies.ts'
+import type { NetworkPolicies } from './network-policies/network-policies.ts'
 import { refusalOfRules } from './programs.ts'
 
 const USE_UPSTREAM =
@@ -38,17 +37,20 @@ const subjectOf = (kind: string, { metadata: { namespace, name } }: Pick<KubeObj
   `${kind} ${[namespace, name].filter(Boolean).join('/')}`
 
 export class JobReview {
-  readonly policyEngines = new PolicyEngines()
+  readonly networkPolicies: NetworkPolicies
   readonly #start: NodeStart
   /** The findings so far. They are recorded as soon as an object is seen, because a test deletes its objects before it ends. */
   readonly #noted = new Map<string, Finding>()
+  /** The NetworkPolicies that the job has written. Only its end shows whether they are findings. */
+  readonly #policies = new Set<string>()
   readonly #isUpstream: boolean
   /** Whether the job has used a feature that only the upstream Kubernetes control plane implements. */
   #missesUpstream = false
   #caches: ManagerDeps['caches'] | undefined
 
-  constructor(start: NodeStart) {
+  constructor(start: NodeStart, networkPolicies: NetworkPolicies) {
     this.#start = start
+    this.networkPolicies = networkPolicies
     this.#isUpstream = start.record.node?.upstream !== undefined
   }
 
@@ -56,17 +58,19 @@ export class JobReview {
   async follow(deps: ManagerDeps, signal: AbortSignal): Promise<void> {
     const { client, caches, log } = deps
     this.#caches = caches
-    this.policyEngines.follow(deps)
     const policies = createInformer(client, NETWORK_POLICIES, { log })
     const autoscalers = createInformer(client, AUTOSCALERS, { log })
     const drivers = createInformer(client, CSI_DRIVERS, { log })
-    this.#watch(policies, () => [UNENFORCED_POLICY.finding])
+    policies.on(({ object }) => {
+      if (this.#policies.size < MAX_FINDINGS) this.#policies.add(subjectOf('NetworkPolicy', object))
+    })
     this.#watch(autoscalers, () => [this.#unlessUpstream('no autoscaler runs here, so no workload was scaled')])
     this.#watch(drivers, ({ spec }) => [
       spec?.attachRequired !== false && this.#unlessUpstream('nothing creates VolumeAttachments here'),
     ])
     this.#watch(caches.pods, (pod) => this.#unsupportedIn(pod))
     await Promise.all([policies, autoscalers, drivers].map((informer) => informer.start(signal)))
+    await this.networkPolicies.start(deps, policies, signal)
   }
 
   noteCrash({ caches, recorder }: ManagerDeps, worker: string, cause: string): void {
@@ -91,15 +95,13 @@ export class JobReview {
     const refusal = refusalOfRules()
     if (refusal !== undefined)
       this.#note('kube-proxy', `the kernel refused the rules for Services, so new ones did not work: ${refusal}`)
-    // A policy may be written before its engine is installed, so only the end shows that nothing has enforced it.
-    const noted = [...this.#noted.values()].filter(
-      ({ message }) => message !== UNENFORCED_POLICY.finding || !this.policyEngines.hasRun,
-    )
+    const message = this.networkPolicies.finding()
+    const unenforced = message ? [...this.#policies].map((subject) => ({ subject, reason: NO_EFFECT, message })) : []
     return {
       ...NO_FINDINGS,
       strict: false,
       notice: this.#notice(),
-      passed: [...noted, ...(await needlessPulls(pods))],
+      passed: [...unenforced, ...this.#noted.values(), ...(await needlessPulls(pods))],
       references: this.#caches.services.list().flatMap((service) => deadEnds(service, pods)),
     }
   }

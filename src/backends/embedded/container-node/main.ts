@@ -1,7 +1,7 @@
 /**
  * Runs as Kobe's process in the container of a member with `workloads: containers`. It starts a control plane and the
- * nodes' programs, and provides DNS, volumes, load balancers, metrics and image loading. A failed part of the control
- * node is not restarted; the container exits instead.
+ * nodes' programs, and provides DNS, volumes, load balancers, metrics, NetworkPolicies and image loading. A failed part
+ * of the control node is not restarted; the container exits instead.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -25,7 +25,8 @@ import { JobReview } from './job-review.ts'
 import { reportAwaited, serveLink } from './link.ts'
 import { fail, log } from './log.ts'
 import { kubeletMetrics } from './metrics.ts'
-import { warnThroughWebhook } from './network-policies.ts'
+import { NetworkPolicies } from './network-policies/network-policies.ts'
+import { warnThroughWebhook } from './network-policies/warning.ts'
 import { serveOwnApis } from './own-apis.ts'
 import { CONTROL_ROLE, startNodePrograms } from './programs.ts'
 import { loadBalancerAddress } from './service-range.ts'
@@ -42,16 +43,16 @@ async function startNode(settings: NodeStart): Promise<void> {
   reportAwaited('the control plane')
   const cluster = await prepareCluster(settings)
   const { control, machines } = cluster
-  const review = new JobReview(settings)
   let onCrash: (worker: string, cause: string) => void = (worker, cause) => fail(`${worker} did not start: ${cause}`)
   const workers = new Map(
-    cluster.workers.map((one) => [one.name, new Worker(one, (cause) => onCrash(one.name, cause))]),
+    cluster.workers.map((one) => [one.name, new Worker(one, control.address, (cause) => onCrash(one.name, cause))]),
   )
+  const review = new JobReview(settings, new NetworkPolicies(cluster, workers))
   const [plane] = await Promise.all([
     cluster.isUpstream
       ? startUpstream(cluster)
       : (await import('./embedded-control-plane.ts')).startEmbedded(cluster, review),
-    ...[...workers.values()].map((worker) => worker.install(control.address)),
+    ...[...workers.values()].map((worker) => worker.install()),
   ])
   reportAwaited('DNS and the controllers')
   const client = createKubeClient({
@@ -65,7 +66,7 @@ async function startNode(settings: NodeStart): Promise<void> {
   for (const machine of machines) await startNodePrograms(cluster, machine, plane)
   await serveOwnApis({ cluster, review, workers, drills, metrics: kubeletMetrics(client) })
   await createFirstObjects(client, cluster)
-  if (cluster.isUpstream) await warnThroughWebhook(client, cluster, review.policyEngines)
+  if (cluster.isUpstream) await warnThroughWebhook(client, cluster, () => review.networkPolicies.warning())
   const responder = createResponder(zoneOf(CLUSTER_DOMAIN, services, slices), hostDnsOf(cluster), log)
   // The upstream control plane runs none of Kobe's controllers that would start these caches, so they are started here.
   if (cluster.isUpstream) await Promise.all([nodes.start(signal), slices.start(signal)])

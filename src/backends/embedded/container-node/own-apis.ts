@@ -86,6 +86,8 @@ async function answer(parts: Parts, request: IncomingMessage): Promise<Answer> {
       return [200, DISCOVERY]
     case NODE_API.report:
       return [200, await parts.review.report(true)]
+    case NODE_API.isolatedPods:
+      return [200, await parts.review.networkPolicies.isolatedPods()]
     case NODE_API.logs:
       return [200, (await Promise.all(parts.cluster.machines.map(logsOf))).flat()]
     case NODE_API.health:

@@ -73,6 +73,8 @@ export interface NodeSettings extends NodeRuntime {
   readonly upstream?: { readonly workers: number } | undefined
   /** The pool's flags for the upstream kube-apiserver, each as `--NAME=VALUE`. */
   readonly serverArgs?: readonly string[] | undefined
+  /** Turns off Kobe's enforcement of NetworkPolicies. */
+  readonly ignoresPolicies?: true | undefined
 }
 
 /** The API port and start timeout of a member's container. Both the launcher and the program in the container use them. */

@@ -37,6 +37,7 @@ test.each([
   ['-- sh job.sh', 125, 'kobe with-lease <pool> -- <command>'],
   ['ci --tll 5m -- sh job.sh', 2, "unknown option '--tll'"],
   ['ci --strict -- sh job.sh', 2, '--strict needs --local'],
+  ['--local --ignore-network-policies -- sh job.sh', 2, 'needs --containers or --kubernetes'],
   ['--local --target other -- sh job.sh', 2, '--local and --target cannot be used together'],
   ['--local --keep-on-failure 5m -- sh job.sh', 2, 'use --report-dir instead'],
   ['--local --receipt proof.json -- sh job.sh', 2, '--local and --receipt cannot be used together'],

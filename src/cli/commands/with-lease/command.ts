@@ -65,7 +65,7 @@ export const withLeaseCommand = defineCommand({
     ...CHECK_OPTIONS,
     {
       flags: '--fail-on-no-effect',
-      description: 'fail if the command uses a feature without effect, such as a NetworkPolicy',
+      description: 'fail if the command uses a feature without effect, such as an unenforced NetworkPolicy',
     },
     { flags: '--context-name <name>', description: "name of the kubeconfig's context (default: the lease's ID)" },
     {

@@ -15,6 +15,12 @@ import { errorMessage } from '../../../../base/error-message.ts'
 import type { Informer } from '../../../../kube/cache/informer.ts'
 import { objectKey } from '../../../../kube/object-key.ts'
 
+/**
+ * The address from which a drill calls. No NetworkPolicy blocks it, because it stands for the application's users, whom
+ * a policy lets in through a proxy or a load balancer that the test cluster does not have.
+ */
+export const DRILL_ADDRESS = '10.245.0.1'
+
 const CALL_EVERY_MS = 40
 const CALL_TIMEOUT_MS = 5_000
 /**
@@ -188,6 +194,7 @@ async function call(target: Target, request: DrillRequest): Promise<string | und
     // The server's certificate is not verified, because a test installation seldom has one that could be.
     const options = {
       hostname: address,
+      localAddress: DRILL_ADDRESS,
       localPort,
       headers: { host, ...request.headers },
       agent: false,

@@ -14,12 +14,11 @@ import { promisify } from 'node:util'
 import type { Power, PowerVerb } from '../../../../api/node-api.ts'
 import { createKeyedQueue } from '../../../../base/keyed-queue.ts'
 import type { Machine } from '../cluster.ts'
+import { DRILL_ADDRESS } from './drills.ts'
 import { runcSpec } from './runc-spec.ts'
 
 const run = promisify(execFile)
 
-/** The control node's address on the veth link to each worker. */
-const GATEWAY = '10.245.0.1'
 const POLL_MS = 20
 
 interface Boot {
@@ -30,12 +29,14 @@ interface Boot {
 
 export class Worker {
   readonly #machine: Machine
+  readonly #controlAddress: string
   readonly #onCrash: (cause: string) => void
   readonly #switches = createKeyedQueue()
   #boot: Boot | undefined
 
-  constructor(machine: Machine, onCrash: (cause: string) => void) {
+  constructor(machine: Machine, controlAddress: string, onCrash: (cause: string) => void) {
     this.#machine = machine
+    this.#controlAddress = controlAddress
     this.#onCrash = onCrash
   }
 
@@ -44,8 +45,13 @@ export class Worker {
     return this.#boot && existsSync(this.#path('pid')) ? `/proc/${this.#pid()}/root` : undefined
   }
 
+  /** The ID of the running worker's boot, or undefined while the worker is off. */
+  get bootId(): string | undefined {
+    return this.#boot?.id
+  }
+
   /** Creates the worker's root folder and boots the worker. */
-  async install(resolver: string): Promise<void> {
+  async install(): Promise<void> {
     const { name, root, settings, address, podRange } = this.#machine
     for (const folder of ['var/log', 'var/lib', 'tmp']) mkdirSync(join(root, folder), { recursive: true })
     chmodSync(join(root, 'tmp'), 0o1777)
@@ -59,7 +65,7 @@ export class Worker {
     const files = {
       hostname: name,
       'machine-id': randomBytes(16).toString('hex'),
-      'resolv.conf': `nameserver ${resolver}`,
+      'resolv.conf': `nameserver ${this.#controlAddress}`,
     }
     for (const [file, text] of Object.entries(files)) writeFileSync(join(root, 'etc', file), `${text}\n`)
     // While the worker is off, its own routes are gone, and packets for it or its pods would leave the container by the
@@ -88,7 +94,7 @@ export class Worker {
   async #start(): Promise<void> {
     const id = randomUUID()
     await unplug(this.#machine)
-    await plug(this.#machine)
+    await plug(this.#machine, this.#controlAddress)
     rmSync(this.#path('pid'), { force: true })
     writeFileSync(this.#path('config.json'), JSON.stringify(runcSpec(this.#machine, id)))
     const runc = spawn('runc', ['run', '--pid-file=pid', this.#machine.name], {
@@ -124,12 +130,17 @@ async function ip(commands: readonly string[], ...options: string[]): Promise<vo
   await running
 }
 
-async function plug({ name, address, podRange }: Machine): Promise<void> {
+/**
+ * Connects a worker to the control node. The control node's end of the link has that node's own address, so that an
+ * `ipBlock` with the address in its Node object matches the API server's calls to the worker's pods.
+ */
+async function plug({ name, address, podRange }: Machine, gateway: string): Promise<void> {
   const mtu = Number(readFileSync('/sys/class/net/eth0/mtu', 'utf8'))
   await ip([
     `netns add ${name}`,
     `link add ${name} mtu ${mtu} up type veth peer name eth0 mtu ${mtu} netns ${name}`,
-    `address add ${GATEWAY}/32 dev ${name}`,
+    `address add ${gateway}/32 dev ${name}`,
+    `address replace ${DRILL_ADDRESS}/32 dev lo`,
     `route add ${address} dev ${name}`,
     `route add ${podRange} via ${address} dev ${name}`,
   ])
@@ -137,7 +148,7 @@ async function plug({ name, address, podRange }: Machine): Promise<void> {
     'link set lo up',
     'link set eth0 up',
     `address add ${address}/32 dev eth0`,
-    `route add default via ${GATEWAY} dev eth0 onlink`,
+    `route add default via ${gateway} dev eth0 onlink`,
   ]
   await ip(inside, '-netns', name)
 }

@@ -1,15 +1,14 @@
-/** Finds out whether a job has installed something that enforces NetworkPolicies, and warns kubectl while it has not. */
+/** Finds out whether a job has installed its own engine for NetworkPolicies, and warns kubectl while nothing enforces them. */
 
 import { once } from 'node:events'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
-import type { Pod } from '../../../api/builtin/pod.ts'
-import { UNENFORCED_POLICY } from '../../../api/simulation-report.ts'
-import { isRecord } from '../../../base/is-record.ts'
-import type { ManagerDeps } from '../../../embedded-kubernetes/workload-controllers/engine/deps.ts'
-import type { KubeClient } from '../../../kube/client/client.ts'
-import { type Cluster, OWN_SERVICE } from './cluster.ts'
+import type { Pod } from '../../../../api/builtin/pod.ts'
+import { isRecord } from '../../../../base/is-record.ts'
+import type { ManagerDeps } from '../../../../embedded-kubernetes/workload-controllers/engine/deps.ts'
+import type { KubeClient } from '../../../../kube/client/client.ts'
+import { type Cluster, OWN_SERVICE } from '../cluster.ts'
 
 /**
  * Follows the pods that can be a policy engine, whatever their image is called: they run in a node's network, may change
@@ -30,9 +29,8 @@ export class PolicyEngines {
     })
   }
 
-  /** Returns the warning for a client that writes a NetworkPolicy, or undefined while an engine runs. */
-  warning(): string | undefined {
-    return [...this.#candidates.values()].includes(true) ? undefined : UNENFORCED_POLICY.warning
+  get isRunning(): boolean {
+    return [...this.#candidates.values()].includes(true)
   }
 
   async #examine(client: KubeClient, pod: Pod): Promise<void> {
@@ -66,13 +64,17 @@ async function mayWatchPolicies(client: KubeClient, { metadata: { namespace }, s
 
 /**
  * Makes kube-apiserver send the warning, through an admission webhook on loopback that allows every write. Kobe's own
- * API server asks `PolicyEngines` directly.
+ * API server asks for the warning directly.
  */
-export async function warnThroughWebhook(client: KubeClient, { pki }: Cluster, engines: PolicyEngines): Promise<void> {
+export async function warnThroughWebhook(
+  client: KubeClient,
+  { pki }: Cluster,
+  warning: () => string | undefined,
+): Promise<void> {
   const server = createServer({ cert: pki.servingCert, key: pki.servingKey }, async (request, response) => {
     const review = await json(request).catch(() => undefined)
     const uid = isRecord(review) && isRecord(review['request']) ? review['request']['uid'] : undefined
-    const answer = { uid, allowed: true, warnings: [engines.warning() ?? []].flat() }
+    const answer = { uid, allowed: true, warnings: [warning() ?? []].flat() }
     response
       .writeHead(uid === undefined ? 400 : 200, { 'content-type': 'application/json' })
       .end(JSON.stringify({ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: answer }))

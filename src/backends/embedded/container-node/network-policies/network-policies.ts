@@ -1,0 +1,93 @@
+/** Decides whether Kobe enforces the cluster's NetworkPolicies, and tells the job if nothing does. */
+
+import type { NetworkPolicy } from '../../../../api/builtin/networking.ts'
+import type { IsolatedPod } from '../../../../api/node-api.ts'
+import { UNENFORCED_POLICY } from '../../../../api/simulation-report.ts'
+import { errorMessage } from '../../../../base/error-message.ts'
+import type { ManagerDeps } from '../../../../embedded-kubernetes/workload-controllers/engine/deps.ts'
+import type { Informer } from '../../../../kube/cache/informer.ts'
+import type { Cluster, Machine } from '../cluster.ts'
+import type { Worker } from '../workers/worker.ts'
+import { Enforcer } from './enforcer.ts'
+import { proveBlocking } from './packet-filter.ts'
+import { type SandboxListener, servePlugin } from './pod-server.ts'
+import { PolicyEngines } from './warning.ts'
+
+/** What a client is told when it writes a NetworkPolicy, and what the job is told at its end. */
+type Gap = typeof UNENFORCED_POLICY
+
+const NO_LISTENER: SandboxListener = { add: async () => undefined, remove: () => undefined }
+
+const unenforced = (why: string): Gap => ({
+  warning: `${UNENFORCED_POLICY.warning}; ${why}`,
+  finding: `${UNENFORCED_POLICY.finding}; ${why}`,
+})
+
+function refused(cause: string): Gap {
+  const text = `a node has refused the rules for NetworkPolicies, so they were not all enforced: ${cause}`
+  return { warning: text, finding: text }
+}
+
+/** Returns why Kobe cannot enforce policies, or undefined once it has seen the kernel block a packet. */
+async function findGap({ record }: Cluster): Promise<Gap | undefined> {
+  if (record.node?.ignoresPolicies) return unenforced("Kobe's enforcement is turned off")
+  try {
+    await proveBlocking()
+    return undefined
+  } catch (error) {
+    return unenforced(
+      `the engine's kernel failed Kobe's test (${errorMessage(error)}); it needs the table mangle of iptables, and the matches conntrack, addrtype and comment`,
+    )
+  }
+}
+
+export class NetworkPolicies {
+  readonly #cluster: Cluster
+  readonly #workers: ReadonlyMap<string, Worker>
+  readonly #engines = new PolicyEngines()
+  /** The test of the kernel begins at once, so that it runs while the control plane starts. */
+  readonly #trial: Promise<Gap | undefined>
+  #gap: Gap | undefined = UNENFORCED_POLICY
+  #enforcer: Enforcer | undefined
+
+  constructor(cluster: Cluster, workers: ReadonlyMap<string, Worker>) {
+    this.#cluster = cluster
+    this.#workers = workers
+    this.#trial = findGap(cluster)
+  }
+
+  /** Starts enforcing if that is possible. No pod gets a network before this has resolved. */
+  async start(deps: ManagerDeps, policies: Informer<NetworkPolicy>, signal: AbortSignal): Promise<void> {
+    const cluster = this.#cluster
+    this.#engines.follow(deps)
+    this.#gap = await this.#trial
+    if (this.#gap === undefined) {
+      const bootOf = ({ index, name }: Machine): string | undefined =>
+        index === 0 ? name : this.#workers.get(name)?.bootId
+      const onRefusal = (cause: string): void => {
+        deps.log.error({ err: cause }, 'cannot write the rules for NetworkPolicies')
+        this.#gap = refused(cause)
+      }
+      this.#enforcer = new Enforcer({ cluster, deps, policies, bootOf, onRefusal })
+      await this.#enforcer.start(signal)
+    }
+    await servePlugin(cluster, this.#enforcer ?? NO_LISTENER)
+  }
+
+  /** Returns the warning for a client that writes a NetworkPolicy, or undefined while something enforces it. */
+  warning(): string | undefined {
+    return this.#engines.isRunning ? undefined : this.#gap?.warning
+  }
+
+  /**
+   * Returns what the job is told about its policies at its end, or undefined if they were enforced. A policy may be
+   * written before the job installs its own engine, so only the end shows that nothing has enforced it.
+   */
+  finding(): string | undefined {
+    return this.#engines.hasRun ? undefined : this.#gap?.finding
+  }
+
+  async isolatedPods(): Promise<IsolatedPod[]> {
+    return (await this.#enforcer?.isolatedPods()) ?? []
+  }
+}

@@ -1,0 +1,2 @@
+# The application that the policy lets the store call. The store needs `db`.
+mayCall: cache
