@@ -3,16 +3,20 @@
  * `npm run cluster -- up 1`. They run in turn. On both sides, wall time counts to the first answer, and processor time to the end of
  * a job that lasts 30 s.
  *
- *   npm run bench -- containers [runs]
+ *   npm run bench -- containers [runs] [--baseline <commit>]
+ *
+ * With a baseline, that commit's Kobe and node image run the same jobs in a second engine, in the same turns.
  */
 
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { clusterDir, endCluster, kubeconfigOf } from '../scripts/cluster/clusters.ts'
 import { NODE_IMAGE_FILE } from '../src/backends/embedded/container-engine/node-image.ts'
-import { startEngineWorld, UP } from '../test/support/harness/engine-world.ts'
+import { type EngineWorld, startEngineWorld, UP } from '../test/support/harness/engine-world.ts'
 import type { Running } from '../test/support/run.ts'
 import { KUBECTL, NODE, ok, ROOT, run, start } from '../test/support/run.ts'
+import { openBaseline } from './support/baseline.ts'
 import { summarize } from './support/statistics.ts'
 import { requireTools } from './support/tools.ts'
 
@@ -21,7 +25,17 @@ type Figures = typeof MAX_RATIOS
 /** The first two are of the real cluster's figures, and the third is of one node's. */
 const UPSTREAM_BOUNDS = { cpuFromNothing: 1.25, wallFromWarmLease: 0.45, cpuOfThreeNodes: 1.7 }
 
+/** The job has no NetworkPolicy. The first bound is a ratio to the baseline, and the second is what each node may add. */
+const BASELINE_BOUNDS = { wallRatio: 1.1, addedMiBOfNode: 60 }
+const COLD = {
+  kobe: { flags: '--local --containers', nodes: 1 },
+  upstream: { flags: '--local --kubernetes default', nodes: 1 },
+  threeNodes: { flags: '--local --kubernetes default --nodes 3', nodes: 3 },
+}
+type Kind = keyof typeof COLD
+
 const JOB_SECONDS = 30
+const FILL_CACHES = 'kobe with-lease --local --kubernetes default --load shop:dev -- true'
 const JOB_END = 'the-job-has-ended'
 const ANSWER = 'the-shop-answers'
 const JOB = `set -e
@@ -55,8 +69,7 @@ function secondsOfChildren(): number {
   return (Number(fields[13]) + Number(fields[14])) / 100
 }
 
-/** By default it counts the engine's machine, which has the engine, Kobe and kubectl. */
-function stopwatch(busySeconds = () => secondsOf(world.groups)): () => Cost {
+function stopwatch(busySeconds: () => number): () => Cost {
   const [cpu, wall] = [busySeconds(), performance.now()]
   return () => ({
     cpuSeconds: Math.round((busySeconds() - cpu) * 10) / 10,
@@ -88,8 +101,9 @@ async function costOf(job: Running, read: () => Cost): Promise<Cost> {
   return { wallSeconds: (await costAt(ANSWER)).wallSeconds, cpuSeconds: (await costAt(JOB_END)).cpuSeconds }
 }
 
-async function withKobe(flags: string): Promise<Figures> {
-  const read = stopwatch()
+/** The processor time is that of the engine's machine, which has the engine, Kobe and kubectl. */
+async function withKobe(world: EngineWorld, flags: string): Promise<Figures> {
+  const read = stopwatch(() => secondsOf(world.groups))
   const script = `kobe with-lease ${flags} --load shop:dev -- sh -ec 'sh job.sh; cat measured'`
   const job = start('bash', world.enter('sh', '-c', script))
   const figures = {
@@ -124,7 +138,7 @@ async function withRealCluster(): Promise<Figures> {
 async function firstLoad(): Promise<Cost> {
   const compress = `gzip < ${NODE_IMAGE_FILE} > packed; mv packed ${NODE_IMAGE_FILE}; sha256sum ${NODE_IMAGE_FILE} > SHA256SUMS`
   await ok('sh', ['-ec', compress], { cwd: join(world.work, 'release'), timeoutMs: 600_000 })
-  const read = stopwatch()
+  const read = stopwatch(() => secondsOf(world.groups))
   await world.sh(`${UP} --containers --no-pool`)
   const figures = read()
   await world.sh('kobe down --purge')
@@ -134,7 +148,7 @@ async function firstLoad(): Promise<Cost> {
 /** `ownSeconds` is Kobe's share of the wall time: the lease and the load of the image. */
 async function fromWarmPool(flags: string): Promise<Figures & { ownSeconds: number }> {
   await world.sh(`${UP} ${flags} --pool-file pool.yaml`)
-  const figures = await withKobe('containers')
+  const figures = await withKobe(world, 'containers')
   const times = await world.sh(
     'kobe pool wait containers >&2; date +%s%3N; kobe with-lease containers --load shop:dev -- date +%s%3N',
   )
@@ -149,30 +163,55 @@ const each = (figureOf: (name: keyof Figures) => number): Figures => ({
   idleMiB: figureOf('idleMiB'),
 })
 
+async function prepare(world: EngineWorld): Promise<void> {
+  await world.build('shop:dev', ANSWER)
+  world.write('job.sh', JOB)
+  await world.sh('mkfifo measured')
+}
+
+/** Starts an engine with the baseline's package and node image, which the baseline's own scripts build. */
+async function startBaseline(name: string): Promise<{ readonly commit: string; readonly world: EngineWorld }> {
+  const { root, commit } = cleanup.adopt(openBaseline(name), (it) => it.remove())
+  const load = (path: string) => import(join(root, 'scripts', path))
+  const images: { ensureNodeImage(): void } = await load('node-image/build-node-image.ts')
+  const engines: { installKobe(work: string): void } = await load('engine/engines.ts')
+  images.ensureNodeImage()
+  const world = cleanup.use(await startEngineWorld('docker'))
+  await world.sh('rm -r bin kobe release')
+  engines.installKobe(world.work)
+  await prepare(world)
+  await world.sh(FILL_CACHES)
+  return { commit, world }
+}
+
+const { values, positionals } = parseArgs({ options: { baseline: { type: 'string' } }, allowPositionals: true })
 requireTools('kubectl', 'docker')
-await using world = await startEngineWorld('docker')
-await world.build('shop:dev', ANSWER)
-world.write('job.sh', JOB)
+await using cleanup = new AsyncDisposableStack()
+const world = cleanup.use(await startEngineWorld('docker'))
+await prepare(world)
 world.write('pool.yaml', 'kind: ClusterPool\nspec: {size: 1, maxClusters: 1}')
-await world.sh('docker save --output shop.tar shop:dev; mkfifo measured')
+await world.sh('docker save --output shop.tar shop:dev')
 const firstLoadOfNodeImage = await firstLoad()
-const runs: Record<'kobe' | 'real' | 'upstream' | 'threeNodes', Figures>[] = []
-// These fill the caches of both sides.
-await world.sh('kobe with-lease --local --kubernetes default --load shop:dev -- true')
+const baseline = values.baseline === undefined ? undefined : await startBaseline(values.baseline)
+await world.sh(FILL_CACHES)
 await withRealCluster()
-for (let turn = 0; turn < Number(process.argv[2] ?? 3); turn += 1) {
-  runs.push({
-    kobe: await withKobe('--local --containers'),
-    real: await withRealCluster(),
-    upstream: await withKobe('--local --kubernetes default'),
-    threeNodes: await withKobe('--local --kubernetes default --nodes 3'),
-  })
-  console.error(JSON.stringify(runs.at(-1)))
+const runs = new Map<string, Figures[]>()
+function note(side: Kind | 'real' | `former ${Kind}`, figures: Figures): void {
+  runs.getOrInsert(side, []).push(figures)
+  console.error(side, JSON.stringify(figures))
+}
+const KINDS = Object.keys(COLD) as Kind[]
+for (let turn = 0; turn < Number(positionals[0] ?? 3); turn += 1) {
+  note('real', await withRealCluster())
+  for (const kind of KINDS) {
+    note(kind, await withKobe(world, COLD[kind].flags))
+    if (baseline) note(`former ${kind}`, await withKobe(baseline.world, COLD[kind].flags))
+  }
 }
 const warmLease = await fromWarmPool('--containers')
 const warmUpstream = await fromWarmPool('--kubernetes default')
-const median = (side: keyof (typeof runs)[number]): Figures =>
-  each((name) => summarize(runs.map((one) => one[side][name])).p50)
+const median = (side: Parameters<typeof note>[0]): Figures =>
+  each((name) => summarize((runs.get(side) ?? []).map((one) => one[name])).p50)
 const ratio = (own: number, reference: number): number => Number((own / reference).toFixed(3))
 const cold = {
   kobe: median('kobe'),
@@ -187,11 +226,14 @@ const ratios: Record<string, number> = {
   cpuOfThreeNodes: ratio(cold.threeNodes.cpuSeconds, cold.upstream.cpuSeconds),
 }
 const largestRatios = { ...MAX_RATIOS, ...UPSTREAM_BOUNDS }
-console.log(
-  JSON.stringify(
-    { bench: 'containers', ...cold, warmLease, warmUpstream, firstLoadOfNodeImage, ratios, largestRatios },
-    null,
-    2,
-  ),
-)
-process.exitCode = Object.entries(largestRatios).every(([name, bound]) => (ratios[name] ?? Number.NaN) <= bound) ? 0 : 1
+const changes = (baseline ? KINDS : []).map((kind) => {
+  const [own, former] = [median(kind), median(`former ${kind}`)]
+  const addedMiBOfNode = Math.round((own.idleMiB - former.idleMiB) / COLD[kind].nodes)
+  return { kind, former, wallRatio: ratio(own.wallSeconds, former.wallSeconds), addedMiBOfNode }
+})
+const figures = { bench: 'containers', ...cold, warmLease, warmUpstream, firstLoadOfNodeImage, ratios, largestRatios }
+const beside = baseline && { commit: baseline.commit, changes, largest: BASELINE_BOUNDS }
+console.log(JSON.stringify({ ...figures, baseline: beside }, null, 2))
+const isWithin = (bounds: Readonly<Record<string, number>>, found: Readonly<Record<string, unknown>>): boolean =>
+  Object.entries(bounds).every(([name, bound]) => Number(found[name]) <= bound)
+process.exitCode = isWithin(largestRatios, ratios) && changes.every((one) => isWithin(BASELINE_BOUNDS, one)) ? 0 : 1

@@ -42,7 +42,15 @@ function restoreDefaultSpawn(root: string): void {
   const folder = join(root, 'src', 'node_modules', 'cross-spawn')
   const current = JSON.stringify(fileURLToPath(import.meta.resolve('cross-spawn')))
   mkdirSync(folder, { recursive: true })
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', exports: './index.js' }))
+  // The build of a package refuses a library without a license.
+  const manifest = {
+    name: 'default-spawn',
+    version: '1.0.0',
+    license: 'Apache-2.0',
+    type: 'module',
+    exports: './index.js',
+  }
+  writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
   writeFileSync(join(folder, 'index.js'), `export { spawn, spawn as default } from ${current}\n`)
 }
 
