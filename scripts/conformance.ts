@@ -6,6 +6,7 @@
  * `npm run conformance -- upstream [--focus REGEXP] [--verbose]` runs the upstream e2e suite instead, and `envtest` the tests of
  * controller-runtime. `updates` names the survey of changed fields, `rules` that of validation rules, `schemas` that of generated CRDs,
  * and `preconditions` that of PUTs to absent or replaced objects.
+ * `npm run conformance -- network-policies [--focus REGEXP] [--verbose]` runs that suite's specs for NetworkPolicies on real pods.
  * `npm run conformance -- vkobe [--control-plane embedded|upstream|host] [--resume] [--focus REGEXP]` runs the conformance suite.
  * `npm run conformance -- controllers [--record] [scenario...]` compares the workload controllers with kube-controller-manager.
  * `npm run conformance -- pod-starts [--record [name...]]` compares which pods start on a strict member and on real kubelets.
@@ -29,6 +30,7 @@ import { onRealServer, record } from '../test/conformance/record.ts'
 import { SCENARIOS } from '../test/conformance/scenarios/index.ts'
 import { startOurs } from '../test/conformance/servers.ts'
 import { compareUpdates, recordUpdates } from '../test/conformance/updates/compare-updates.ts'
+import { runNetworkPolicies } from '../test/conformance/upstream/run-network-policies.ts'
 import { runUpstream } from '../test/conformance/upstream/run-upstream.ts'
 import { runVkobe } from '../test/conformance/vkobe/run-vkobe.ts'
 import { ROOT } from '../test/support/run.ts'
@@ -129,9 +131,9 @@ async function recordAll(names: readonly string[], leased: boolean): Promise<voi
   if (leased) await recordLeased()
 }
 
-function upstream(args: string[]): Promise<number> {
+function upstream(run: typeof runUpstream, args: string[]): Promise<number> {
   const { values } = parseArgs({ args, options: { focus: { type: 'string' }, verbose: { type: 'boolean' } } })
-  return runUpstream(values, say)
+  return run(values, say)
 }
 
 async function main(args: string[]): Promise<number> {
@@ -143,7 +145,7 @@ async function main(args: string[]): Promise<number> {
   const unknown = positionals.find((name) => !known.includes(name))
   if (unknown !== undefined) {
     console.error(
-      `There is no scenario "${unknown}". Use ${known.join(', ')}, or controllers, pod-starts, upstream, vkobe or envtest on its own.`,
+      `There is no scenario "${unknown}". Use ${known.join(', ')}, or controllers, pod-starts, upstream, network-policies, vkobe or envtest on its own.`,
     )
     return 2
   }
@@ -158,5 +160,6 @@ async function main(args: string[]): Promise<number> {
 
 const args = process.argv.slice(2)
 if (args.join(' ') === 'envtest') process.exitCode = await runEnvtest(say)
+else if (args[0] === 'network-policies') process.exitCode = await upstream(runNetworkPolicies, args.slice(1))
 else if (args[0] === 'vkobe') process.exitCode = await runVkobe(args.slice(1), say)
-else process.exitCode = await (args[0] === 'upstream' ? upstream(args.slice(1)) : main(args))
+else process.exitCode = await (args[0] === 'upstream' ? upstream(runUpstream, args.slice(1)) : main(args))

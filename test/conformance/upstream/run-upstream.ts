@@ -8,14 +8,14 @@ import { kubectl, ROOT } from '../../support/run.ts'
 import { listSpecs, runSpecs, type SpecResult, type Target } from './e2e-suite.ts'
 import { documentedExceptions, FOCUS, judge, SKIP, SPEC_COUNT } from './verdict.ts'
 
-interface Options {
+export interface Options {
   /** A regular expression. Only the specs whose title matches it run. */
   readonly focus?: string
   /** Prints the log of each failed spec. */
   readonly verbose?: boolean
 }
 
-type Say = (line: string) => void
+export type Say = (line: string) => void
 
 interface Run {
   readonly program: string
