@@ -63,7 +63,7 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
     RUNS,
     'src/{providers/command,cli/commands/node/retire,wording}/**',
   ],
-  'proofs/explore/waves': [RUNS, 'test/explore/waves/**'],
+  'proofs/explore/waves': ['src/{runs,core/maintain}/rounds/**', 'test/explore/waves/**'],
   'integration/nodes/safeguards-wide': ['src/core/nodes/*/{window,slide-window,together}.ts'],
   'integration/nodes/{kept-scenarios,safeguards}': [
     NODE_DECISIONS,
@@ -71,12 +71,8 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
     TABLES,
     'test/integration/nodes/kept-scenarios.json',
   ],
-  '{proofs/explore/{*set-aside,*cluster*,nodes,one-victim,rotation,scale-upgrade,services},integration/nodes/*-wide}': [
-    NODE_DECISIONS,
-    RUNS,
-    TABLES,
-    'test/explore/{engine,mutants,nodes,rotation,scale-upgrade,services}/**',
-  ],
+  '{proofs/explore/{*set-aside,*cluster*,nodes,one-victim,rotation,scale-upgrade,services,waves},integration/nodes/*-wide}':
+    [NODE_DECISIONS, RUNS, TABLES, 'test/explore/{engine,mutants,nodes,rotation,scale-upgrade,services}/**'],
   '{e2e,cluster}/{nodes,cli/{maintain*,retire,screens}}': [
     NODE_DECISIONS,
     'src/{core/timeline,http/{clusters,operations,rotation},cli/{nodes,commands/{cluster,node}}}/**',

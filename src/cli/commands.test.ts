@@ -302,7 +302,7 @@ describe('list', () => {
     expect((await kobe('release', ID, '--reason', 'left')).stdout).toBe(`${ID} released\n`)
     answers['GET /v1/leases'] = json(200, [{ ...BOUND, requester: 'bob', policy: 'team' }])
     expect((await kobe('list', '-A')).stdout).toMatch(/REQUESTER +POLICY\n.* bob +team\n$/)
-    expect(bench.server.requests.slice(-2).map(({ query }) => String(query))).toEqual(['reason=left', 'all=true'])
+    expect(bench.server.requests.slice(-3, -1).map(({ query }) => String(query))).toEqual(['reason=left', 'all=true'])
   })
 
   test('says of a lease with an idle timeout that it may end early, and with -o wide when it was last used', async () => {
