@@ -101,6 +101,12 @@ function nodeChoices(snapshot: Snapshot, pod: TrimmedPod, oldPool: PoolLabels): 
 export const mayRunOnNewNode = (facts: SchedulingFacts, pod: TrimmedPod, oldPool: PoolLabels = {}): boolean =>
   nodeChoices(snapshotOf(facts), pod, oldPool).length > 0
 
+/** Returns true if the pod's placeholder may run only in certain zones. Storage drivers name a zone with labels of their own. */
+export const isTiedToZones = (facts: SchedulingFacts, pod: TrimmedPod, oldPool: PoolLabels): boolean =>
+  nodeChoices(snapshotOf(facts), pod, oldPool).every((all) =>
+    all.some(({ key, operator }) => operator === 'In' && key.endsWith('/zone')),
+  )
+
 /** Returns true if a rule by zone, or by another label that nodes share, may keep a second pod from running beside this one. */
 export const hasRuleByZone = (pod: TrimmedPod): boolean => topologyKeysOf(pod).some((key) => key !== HOSTNAME_LABEL)
 

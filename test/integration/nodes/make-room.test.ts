@@ -33,12 +33,21 @@ describe('a retirement that makes room', () => {
       const { phase, plan } = await world.retire({ options: MAKE_ROOM })
       expect([phase, world.evictions.length, world.fewestReady('web')]).toEqual(['Succeeded', 5, 4])
       expect(JSON.stringify(plan)).toContain('room for 5 pods, with 15 CPU, for 2 nodes at a time')
+      expect(JSON.stringify(plan)).not.toContain('certain zones')
       expect(launched.map((name) => world.api.get(NODES, { name }).metadata.labels.pool)).toEqual(Array(5).fill('new'))
       await world.clock.advance(300_000)
       expect([removed, world.guarded(), world.api.all(JOBS)]).toEqual([[], OLD, []])
       await world.abort(OLD_POOL)
       expect([world.cordoned(), world.guarded(), world.marked()]).toEqual([[], [], []])
     }))
+
+  test('says in its plan which pods need room in a certain zone', () => {
+    const nodeSelector = { 'topology.kubernetes.io/zone': 'a' }
+    return inRetireWorld([{ ...WEB, pod: { ...WEB.pod, nodeSelector } }], async (world) => {
+      const { plan } = await world.retire({ options: MAKE_ROOM })
+      expect(JSON.stringify(plan)).toMatch(/the room for default\/web-.* must be in certain zones/)
+    })
+  })
 
   test.each([
     [undefined, 2],

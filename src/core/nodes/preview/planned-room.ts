@@ -5,10 +5,11 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { NoPlaceholder } from '../../placement/model.ts'
+import { isTiedToZones } from '../../placement/placeholder-place.ts'
 import { requestsOf } from '../../placement/requests.ts'
 import type { Note } from '../../plan.ts'
 import { windowSize } from '../run/make-room.ts'
-import { makesRoom } from '../state/make-room.ts'
+import { makesRoom, oldPoolLabels } from '../state/make-room.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import type { DrainedTogether } from './foreseen-gaps.ts'
@@ -28,7 +29,21 @@ export function roomNotes(facts: RunFacts, batches: readonly DrainedTogether[]):
   const pods = [...new Set(batches.flatMap(({ placements }) => placements.flatMap(({ needsRoom }) => needsRoom ?? [])))]
   const size = windowSize(facts, Math.max(...batches.map(({ members }) => members.length)))
   const message = `Kobe will ask the autoscaler for room for ${plural(pods.length, 'pod')}, with ${describeSize(pods)}, for ${plural(size, 'node')} at a time`
-  return [...(pods.length === 0 ? [] : [note(NodeReason.RoomPending, message)]), ...withoutPlaceholders(batches)]
+  return [
+    ...(pods.length === 0 ? [] : [note(NodeReason.RoomPending, message)]),
+    ...zoneNotes(facts, pods),
+    ...withoutPlaceholders(batches),
+  ]
+}
+
+/** The cluster autoscaler takes one node as the template of a whole group, so it overlooks the group's other zones. */
+function zoneNotes(facts: RunFacts, pods: readonly TrimmedPod[]): Note[] {
+  const { scheduling } = facts.observed
+  const tied = pods.filter((pod) => scheduling !== undefined && isTiedToZones(scheduling, pod, oldPoolLabels(facts)))
+  if (tied.length === 0) return []
+  const names = someOf(tied.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`))
+  const message = `the room for ${names} must be in certain zones; the cluster autoscaler may add no node there if a node group spans several zones, and the drain then waits until its timeout`
+  return [note(NodeReason.RoomPending, message)]
 }
 
 const WHY_NONE: Readonly<Record<NoPlaceholder, string>> = {
