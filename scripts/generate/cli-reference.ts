@@ -123,11 +123,16 @@ function page(group: CommandGroup, commands: readonly Command[]): string {
   return `${paragraphs.join('\n\n')}\n`
 }
 
+/** Most readers look for an option, so all but the first paragraph of a longer description follow the options. */
+const MAX_PARAGRAPHS_BEFORE_OPTIONS = 4
+
 /** An option that several commands share is described under the first of them, its home. The others link there. */
 function section(command: Command, homeOf: (option: OptionDefinition) => string | undefined): readonly string[] {
   const { path, summary, definition } = command
   const { args = [], options = [] } = definition
   const details = path in OWN_PAGES ? `See [how it works](../${OWN_PAGES[path]}).` : definition.details
+  const paragraphs = details === undefined ? [] : prose(details).split('\n\n')
+  const lead = paragraphs.length > MAX_PARAGRAPHS_BEFORE_OPTIONS ? 1 : paragraphs.length
   const examples = examplesOf(command)
   const byHome = Map.groupBy(options, (option) => homeOf(option) ?? path)
   const own = byHome.get(path)
@@ -147,9 +152,10 @@ function section(command: Command, homeOf: (option: OptionDefinition) => string 
     `${summary}.`,
     ...(args.length === 0 ? [] : [`\`${[path, ...args.map(usageOf)].join(' ')}\``]),
     ...(argumentItems.length === 0 ? [] : [argumentItems.join('\n')]),
-    ...(details === undefined ? [] : [prose(details)]),
+    ...paragraphs.slice(0, lead),
     ...(own === undefined ? [] : [optionTable(own)]),
     ...shared,
+    ...paragraphs.slice(lead),
     ...(examples.length === 0 ? [] : [exampleBlock(examples)]),
   ]
 }

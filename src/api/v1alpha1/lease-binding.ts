@@ -84,7 +84,9 @@ export const TeardownReceiptSchema = object(
     completedAt: optional(timestamp('When every part of the cluster was proven to be gone.')),
     checks: defaulted(list('One entry for each part of the cluster that must be gone.', TeardownCheckSchema), []),
     retryCount: defaulted(
-      count('How often the cleanup of the quarantined member was retried, not counting failed automatic retries.'),
+      count(
+        'How often somebody has run `kobe quarantine retry` for the member, plus one if an automatic retry has then succeeded.',
+      ),
       0,
     ),
     outcome: choice(['verified', 'quarantined'], 'Whether everything is proven to be gone.'),

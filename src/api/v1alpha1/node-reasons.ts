@@ -87,7 +87,7 @@ export const NodeReason = {
   Verifying: 'Verifying',
   /** The node is being returned to service. */
   Uncordoning: 'Uncordoning',
-  /** The machine's previous settings are being restored. */
+  /** A machine has failed with its new settings, such as a new size, so Kobe gives it the previous ones back. The message has the cause. */
   Restoring: 'Restoring',
   /** Someone else cordoned the node, so it stays cordoned. */
   ForeignCordon: 'ForeignCordon',

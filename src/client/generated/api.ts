@@ -4021,7 +4021,7 @@ export type Receipt = {
       how?: string
     }[]
     /**
-     * How often the cleanup of the quarantined member was retried, not counting failed automatic retries.
+     * How often somebody has run `kobe quarantine retry` for the member, plus one if an automatic retry has then succeeded.
      *
      * @default 0
      */

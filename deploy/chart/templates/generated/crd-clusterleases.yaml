@@ -551,7 +551,7 @@ spec:
                           - result
                       default: []
                     retryCount:
-                      description: How often the cleanup of the quarantined member was retried, not counting failed automatic retries.
+                      description: How often somebody has run `kobe quarantine retry` for the member, plus one if an automatic retry has then succeeded.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
