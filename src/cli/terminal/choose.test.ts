@@ -49,7 +49,7 @@ describe.each([
   'cluster scale demo --size 1',
 ])('%s', (line) => {
   beforeEach(() => {
-    bench.answers['POST /v1/clusters/demo/plan'] = FORCED
+    for (const plan of ['POST /v1/clusters/demo/plan', `${ROTATE}/plan`]) bench.answers[plan] = FORCED
   })
 
   test('starts only after a yes', async () => {
