@@ -91,11 +91,14 @@ test('it names the policies of isolated pods, and begins with those that have lo
   const isolatedPods = [
     isolated('shop/db', ['shop/deny']),
     isolated('shop/web-1', ['shop/deny', 'shop/web'], { egress: 2, dns: 1 }),
-    isolated('shop/web-2', ['shop/deny', 'shop/web'], { egress: 3 }),
+    isolated('shop/web-2', ['shop/deny', 'shop/web'], { egress: 3, dns: 1 }),
+    isolated('shop/web-3', ['shop/deny', 'shop/web'], { ingress: 1 }),
     null,
   ]
   expect(summarize({ resources: {}, isolatedPods })).toEqual([
-    'isolated: pods shop/web-1, shop/web-2: networkpolicies shop/deny, shop/web dropped 5 outgoing packets, 1 DNS packet',
+    'isolated: pods shop/web-1, shop/web-2: networkpolicies shop/deny, shop/web dropped 5 outgoing packets, 2 DNS packets',
+    'isolated: pods shop/web-3: networkpolicies shop/deny, shop/web dropped 1 incoming packet',
     'isolated: pods shop/db: networkpolicies shop/deny dropped no packet',
+    'isolated: to allow DNS, allow port 53 of the pods k8s-app=kube-dns in kube-system',
   ])
 })

@@ -114,26 +114,28 @@ function unfinishedJobs(pods: readonly Fields[], logs: Collected['logs']): strin
 
 const DROPPED = { egress: 'outgoing packet', dns: 'DNS packet', ingress: 'incoming packet' }
 
-/** Returns a line for each group of pods with the same NetworkPolicies. Pods that have lost packets come first. */
+/** Returns a line for each group of pods that have the same NetworkPolicies, and have lost the same kinds of packets. Those with losses come first. */
 function policyLines(pods: readonly Fields[]): string[] {
+  const countIn = (group: readonly Fields[], kind: string): number =>
+    group.reduce((sum, { dropped }) => sum + (Number(fields(dropped)[kind]) || 0), 0)
+  const kindsIn = (group: readonly Fields[]) => Object.entries(DROPPED).filter(([kind]) => countIn(group, kind) > 0)
   const dropsOf = (group: readonly Fields[]): string[] =>
-    Object.entries(DROPPED).flatMap(([kind, noun]) => {
-      const packets = group.reduce((sum, { dropped }) => sum + (Number(fields(dropped)[kind]) || 0), 0)
-      return packets > 0 ? plural(packets, noun) : []
-    })
-  const hasDrops = (pod: Fields): boolean => dropsOf([pod]).length > 0
-  const sorted = pods.toSorted((a, b) => Number(hasDrops(b)) - Number(hasDrops(a)))
-  const groups = [...Map.groupBy(sorted, (pod) => `${hasDrops(pod)} ${pod['policies']}`).values()]
+    kindsIn(group).map(([kind, noun]) => plural(countIn(group, kind), noun))
+  const sorted = pods.toSorted((a, b) => kindsIn([b]).length - kindsIn([a]).length)
+  const groups = [...Map.groupBy(sorted, (pod) => `${kindsIn([pod])} ${pod['policies']}`).values()]
   const lines = groups.slice(0, MAX_WARNINGS).map((group) => {
     const policies = someOf([group[0]?.['policies']].flat().map(String))
-    const names = someOf(
-      group.map(({ pod }) => String(pod)),
-      2,
-    )
+    const names = someOf(group.map(({ pod }) => String(pod)))
     return `isolated: pods ${names}: networkpolicies ${policies} dropped ${dropsOf(group).join(', ') || 'no packet'}`
   })
   const more = groups.slice(MAX_WARNINGS).flat().length
-  return more > 0 ? [...lines, `isolated: ${plural(more, 'more pod')}`] : lines
+  return [
+    ...lines,
+    ...(more > 0 ? [`isolated: ${plural(more, 'more pod')}`] : []),
+    ...(countIn(pods, 'dns') > 0
+      ? ['isolated: to allow DNS, allow port 53 of the pods k8s-app=kube-dns in kube-system']
+      : []),
+  ]
 }
 
 const isDefaultStatus = (status: Fields): boolean =>

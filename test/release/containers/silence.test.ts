@@ -37,6 +37,7 @@ describe.runIf(needs('docker'))('under docker', () => {
       test('passes once the job has installed a policy engine', async () => {
         const quiet = `${DENY('later')} --dry-run=server --warnings-as-errors`
         const { code, stderr } = await job(`${DENY('early')}\n${ENGINE}\nuntil ${quiet}; do :; done`)
+        expect(stderr.replace(/\s+/g, ' ')).toContain('assumes that the pod default/engine has')
         expect([code, stderr]).toEqual([0, expect.not.stringContaining('NoEffect')])
       })
     },

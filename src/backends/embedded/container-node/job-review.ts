@@ -100,7 +100,9 @@ export class JobReview {
     return {
       ...NO_FINDINGS,
       strict: false,
-      notice: this.#notice(),
+      notice:
+        [this.#notice(), this.#policies.size > 0 && this.networkPolicies.assumption()].filter(Boolean).join('; ') ||
+        undefined,
       passed: [...unenforced, ...this.#noted.values(), ...(await needlessPulls(pods))],
       references: this.#caches.services.list().flatMap((service) => deadEnds(service, pods)),
     }

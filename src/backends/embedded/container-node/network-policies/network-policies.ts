@@ -84,7 +84,13 @@ export class NetworkPolicies {
    * written before the job installs its own engine, so only the end shows that nothing has enforced it.
    */
   finding(): string | undefined {
-    return this.#engines.hasRun ? undefined : this.#gap?.finding
+    return this.#engines.first === undefined ? this.#gap?.finding : undefined
+  }
+
+  /** Names the pod on which Kobe relies in place of its own rules. A monitoring agent can look like an engine, and enforces nothing. */
+  assumption(): string | undefined {
+    const { first } = this.#engines
+    return this.#gap && first && `Kobe has not enforced the NetworkPolicies, and assumes that the pod ${first} has`
   }
 
   async isolatedPods(): Promise<IsolatedPod[]> {

@@ -15,8 +15,8 @@ import { type Cluster, OWN_SERVICE } from '../cluster.ts'
  * its packet filter, and may watch NetworkPolicies.
  */
 export class PolicyEngines {
-  /** Whether an engine has run at any time. */
-  hasRun = false
+  /** The first engine that has run at any time, as `namespace/name`. */
+  first: string | undefined
   /** Whether each running pod that can filter packets may also watch NetworkPolicies, by its UID. */
   readonly #candidates = new Map<string, boolean>()
 
@@ -37,7 +37,7 @@ export class PolicyEngines {
     const { uid } = pod.metadata
     this.#candidates.set(uid, false)
     if (!(await mayWatchPolicies(client, pod))) return
-    this.hasRun = true
+    this.first ??= `${pod.metadata.namespace}/${pod.metadata.name}`
     if (this.#candidates.has(uid)) this.#candidates.set(uid, true)
   }
 }
