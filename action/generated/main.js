@@ -1855,19 +1855,21 @@ const DROPPED = {
 	ingress: "incoming packet"
 };
 function policyLines(pods) {
-	const dropsOf = (group) => Object.entries(DROPPED).flatMap(([kind, noun]) => {
-		const packets = group.reduce((sum, { dropped }) => sum + (Number(fields(dropped)[kind]) || 0), 0);
-		return packets > 0 ? plural(packets, noun) : [];
-	});
-	const hasDrops = (pod) => dropsOf([pod]).length > 0;
-	const sorted = pods.toSorted((a, b) => Number(hasDrops(b)) - Number(hasDrops(a)));
-	const groups = [...Map.groupBy(sorted, (pod) => `${hasDrops(pod)} ${pod["policies"]}`).values()];
+	const countIn = (group, kind) => group.reduce((sum, { dropped }) => sum + (Number(fields(dropped)[kind]) || 0), 0);
+	const kindsIn = (group) => Object.entries(DROPPED).filter(([kind]) => countIn(group, kind) > 0);
+	const dropsOf = (group) => kindsIn(group).map(([kind, noun]) => plural(countIn(group, kind), noun));
+	const sorted = pods.toSorted((a, b) => kindsIn([b]).length - kindsIn([a]).length);
+	const groups = [...Map.groupBy(sorted, (pod) => `${kindsIn([pod])} ${pod["policies"]}`).values()];
 	const lines = groups.slice(0, MAX_WARNINGS).map((group) => {
 		const policies = someOf([group[0]?.["policies"]].flat().map(String));
-		return `isolated: pods ${someOf(group.map(({ pod }) => String(pod)), 2)}: networkpolicies ${policies} dropped ${dropsOf(group).join(", ") || "no packet"}`;
+		return `isolated: pods ${someOf(group.map(({ pod }) => String(pod)))}: networkpolicies ${policies} dropped ${dropsOf(group).join(", ") || "no packet"}`;
 	});
 	const more = groups.slice(MAX_WARNINGS).flat().length;
-	return more > 0 ? [...lines, `isolated: ${plural(more, "more pod")}`] : lines;
+	return [
+		...lines,
+		...more > 0 ? [`isolated: ${plural(more, "more pod")}`] : [],
+		...countIn(pods, "dns") > 0 ? ["isolated: to allow DNS, allow port 53 of the pods k8s-app=kube-dns in kube-system"] : []
+	];
 }
 const isDefaultStatus = (status) => Object.keys(status).length === 0 || Number(status["observedGeneration"]) < 1;
 const isAbout = (event, { uid }) => uid !== void 0 && fields(event["involvedObject"])["uid"] === uid;

@@ -26,18 +26,24 @@ export function holderFilter(input: CommandInput): ((lease: LeaseSummary) => boo
 /**
  * Tells a caller who may view only the leases of their own team that others are hidden. An empty list would otherwise
  * read as "there are none".
- * @throws UserError if `--team` names another team.
+ * @throws UserError if `--team` names another team, or if `--identity` has selected nothing and so may be of another team.
  */
 export function noteTeamLimit(
   { output }: Pick<CommandContext, 'output'>,
   input: CommandInput,
   { auth }: Answer<'getStatus'>,
+  selected: readonly LeaseSummary[],
 ): void {
   const own = auth.sessions[0]?.viewsOnlyTeam
   if (own === undefined) return
   const limit = `may view only the leases of team ${own}`
-  const team = stringOption(input, 'team')
+  const [team, identity] = [stringOption(input, 'team'), stringOption(input, 'identity')]
+  const mayBeHidden = team === undefined ? identity !== undefined && selected.length === 0 : team !== own
+  if (mayBeHidden)
+    throw new UserError(`you ${limit}`, {
+      why: team === undefined ? `${identity} has no lease there, but may have some in another team` : undefined,
+      fix: 'ask an administrator for `view` under `leases`',
+      exitCode: EXIT.auth,
+    })
   if (team === undefined) output.note(`You ${limit}.`)
-  else if (team !== own)
-    throw new UserError(`you ${limit}`, { fix: 'ask an administrator for `view` under `leases`', exitCode: EXIT.auth })
 }

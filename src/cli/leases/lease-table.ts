@@ -7,9 +7,9 @@ import type { Output, OutputFormat } from '../terminal/output.ts'
 const HEADER = ['LEASE', 'POOL', 'PHASE', 'CLUSTER', 'LEFT', 'ALIAS']
 const WIDE_HEADER = ['EXPIRES', 'LAST USE', 'WAITS FOR', 'ESTIMATE']
 
-const TAKEN_AWAY: readonly unknown[] = ['InstanceVanished', 'Revoked', 'IdleTimeout']
+const TAKEN_AWAY: readonly unknown[] = ['InstanceVanished', 'Revoked', 'IdleTimeout', 'ClientSilent']
 
-/** Returns true if the lease ended because its cluster was lost, somebody revoked it, or nobody used it. */
+/** Returns true if the lease ended because its cluster was lost, somebody revoked it, or nobody used or fetched it. */
 export const wasTakenAway = ({ reason }: LeaseSummary): boolean => TAKEN_AWAY.includes(reason)
 
 export function printLeases(

@@ -96,7 +96,11 @@ export class UsageLog {
    * @throws KubeError if the stored record cannot be read
    */
   async read(pool: ClusterPool): Promise<FullRecord> {
-    return this.#merged(pool, await readRecord(this.#deps.client, usageOf(pool)))
+    const stored = await readRecord<UsageRecord>(this.#deps.client, usageOf(pool))
+    const seen = this.#seen.get(pool.metadata.uid)
+    // The next write reports the damage, and a pool without leases would otherwise never have one.
+    if (seen && isDamaged(stored)) seen.isUnsaved = true
+    return this.#merged(pool, stored)
   }
 
   /** Stores the records that have changed, once a minute, until the signal aborts. */

@@ -36,7 +36,7 @@ export function forecastStatus(forecast: Forecast, history: History, now: number
     return {
       size: 0,
       reason: 'TooLittleHistory',
-      message: `the history had fewer than ${MIN_REQUESTS} requests to learn from, and Kobe looks again every five minutes`,
+      message: `the history shows no lasting demand yet, which takes ${MIN_REQUESTS} requests that are not all in one burst; Kobe looks again every five minutes`,
       validUntil,
     }
   const size = forecast.sizeAt(slotStart(now), history)

@@ -26,8 +26,8 @@ export const listCommand = defineCommand({
     const allUsers = input.options.allUsers === true || isSelected !== undefined
     const withEnded = input.options.all === true
     const listed = await call('listLeases', allUsers ? { query: { all: 'true' } } : {})
-    if (allUsers) noteTeamLimit({ output }, input, await call('getStatus', {}))
     const all = listed.filter(isSelected ?? (() => true))
+    if (allUsers) noteTeamLimit({ output }, input, await call('getStatus', {}), all)
     await output.result(withEnded ? all : all.filter(isActive), (leases) => {
       if (leases.length > 0) printLeases(output, format, leases, allUsers)
       else output.hint(allUsers ? 'There are no leases.' : 'You have no leases. Create one with `kobe lease <pool>`.')

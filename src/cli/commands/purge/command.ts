@@ -70,7 +70,7 @@ async function selectLeases(context: CommandContext, input: CommandInput) {
     throw usageError('--orphans-only releases no leases', 'remove it, or --identity and --team')
   const active = (await context.call('listLeases', { query: { all: 'true' } })).filter(isSelected).filter(isActive)
   const status = await context.call('getStatus', {})
-  noteTeamLimit(context, input, status)
+  noteTeamLimit(context, input, status, active)
   const { auth, pools } = status
   const searchedPools = pools.map(({ name }) => name)
   const holder = (['identity', 'team'] as const)

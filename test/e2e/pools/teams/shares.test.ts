@@ -42,8 +42,12 @@ describe.runIf(needs('kubectl'))('a shared pool', { timeout: 300_000 }, () => {
     expect((await pat.cli('release', foreign.id)).stdout).not.toContain(`${foreign.id} released`)
 
     expect(waiting.stderr.replace(/\s+/g, ' ')).toContain('within ten minutes')
-    for (const command of [['list'], ['purge', '--yes']])
-      expect(await pat.cli(...command, '--team', 'search')).toMatchObject({
+    for (const command of [
+      ['list', '--team=search'],
+      ['purge', '--yes', '--team=search'],
+      ['purge', '--yes', '--identity=my-org/search'],
+    ])
+      expect(await pat.cli(...command)).toMatchObject({
         code: 3,
         stderr: expect.stringContaining('you may view only the leases of team payments'),
       })
