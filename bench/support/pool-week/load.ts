@@ -17,7 +17,7 @@ export interface Load {
 }
 
 export const HOUR = 3_600
-export const WEEK = 7 * DAY_SECONDS
+const WEEK = 7 * DAY_SECONDS
 const HISTORY_WEEKS = 4
 const MONDAY = Date.UTC(2026, 0, 5) / 1000
 

@@ -6,7 +6,7 @@ import type { WeeklyWindow } from '../../api/v1alpha1/weekly-window.ts'
 import type { RunCheck } from './checks.ts'
 import type { RunOptions, RunRecord } from './record.ts'
 import type { Resumption } from './resume.ts'
-import type { Round } from './rounds/round-mark.ts'
+import type { Round } from './rounds/round.ts'
 
 export interface MaintainRequest extends Resumption {
   readonly verb: 'maintain' | 'retire'

@@ -20,7 +20,7 @@ export interface Supply {
 const GROWTH = 1.05
 
 /** Returns the sizes between which a forecast chooses, from 0 to the pool's limit. */
-export function sizesUpTo(ceiling: number): number[] {
+function sizesUpTo(ceiling: number): number[] {
   const sizes = [0]
   for (let size = 0; size < ceiling; sizes.push(size))
     size = Math.min(ceiling, Math.max(size + 1, Math.round(size * GROWTH)))
@@ -28,7 +28,7 @@ export function sizesUpTo(ceiling: number): number[] {
 }
 
 /** Returns a function that gives the slot of a time. Slots are numbered by the local clock, so that habits keep theirs when it changes. */
-export function slotsIn(timeZone: string, from: number, to: number): (at: number) => number {
+function slotsIn(timeZone: string, from: number, to: number): (at: number) => number {
   const offsets = offsetIntervals(timeZone, { start: from * 1000, end: (to + 1) * 1000 })
   const changes = offsets.filter(({ offsetMs }, at) => offsetMs !== offsets[at - 1]?.offsetMs)
   return (at) => {

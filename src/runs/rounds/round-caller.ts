@@ -2,7 +2,7 @@
 
 import type { MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import type { Wave } from '../../core/maintain/rounds/plan-round.ts'
-import type { Round } from '../../core/maintain/rounds/round-mark.ts'
+import type { Round } from '../../core/maintain/rounds/round.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
 import type { Caller, RunCluster } from '../caller.ts'
 import type { Outcome } from '../run.ts'

@@ -11,7 +11,8 @@ import {
   type Start,
   type Wait,
 } from '../../core/maintain/rounds/plan-round.ts'
-import { failureOfRun, isFinishedIn, markOfRound, type Round } from '../../core/maintain/rounds/round-mark.ts'
+import type { Round } from '../../core/maintain/rounds/round.ts'
+import { failureOfRun, isFinishedIn, markOfRound } from '../../core/maintain/rounds/round-mark.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Caller } from '../caller.ts'

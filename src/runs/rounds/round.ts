@@ -11,12 +11,12 @@ import { saltOf } from '../../core/maintain/prepare.ts'
 import { receiptFor } from '../../core/maintain/receipts.ts'
 import { changeOf } from '../../core/maintain/record.ts'
 import { lacksProof } from '../../core/maintain/rounds/plan-round.ts'
+import type { Round } from '../../core/maintain/rounds/round.ts'
 import {
   droppedClusters,
   hasReached,
   isFinishedIn,
   latestRound,
-  type Round,
   type RoundMark,
   roundToWorkOn,
 } from '../../core/maintain/rounds/round-mark.ts'

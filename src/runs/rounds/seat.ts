@@ -3,7 +3,8 @@
 import { RunError } from '../../core/maintain/maintain-request.ts'
 import { describeRequest } from '../../core/maintain/requests.ts'
 import type { ClusterState } from '../../core/maintain/rounds/plan-round.ts'
-import { hasReached, isFinishedIn, type Round } from '../../core/maintain/rounds/round-mark.ts'
+import type { Round } from '../../core/maintain/rounds/round.ts'
+import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
 import type { ClusterWatch } from './cluster-watch.ts'
 import { isOver } from './mark-store.ts'
 

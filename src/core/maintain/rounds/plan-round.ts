@@ -12,7 +12,8 @@ import { formatDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
 import { RunError } from '../maintain-request.ts'
-import { hasReached, isFinishedIn, type Round, type RoundMark } from './round-mark.ts'
+import type { Round } from './round.ts'
+import { hasReached, isFinishedIn, type RoundMark } from './round-mark.ts'
 
 export interface Wave {
   readonly contexts: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * Defines what a cluster stores about the latest round of a change. A round takes the change through all clusters of a
- * file, and has no store of its own: any machine can continue it from these marks.
+ * Defines what a cluster stores about the latest round of a change. A round has no store of its own, so any machine
+ * can continue it from these marks.
  */
 
 import { hasGoneWrong, type NodeAccount } from '../../../api/node-outcomes.ts'
@@ -12,19 +12,7 @@ import { momentOf } from '../../nodes/state/run-facts.ts'
 import { type Account, leftNodes } from '../account.ts'
 import { setAsideNodes } from '../failures.ts'
 import { isFinished, isProven, type RunRecord } from '../record.ts'
-
-export interface Round {
-  /** It counts the rounds of one change, so that two people who start the same line arrive at the same round. */
-  readonly number: number
-  /** How often `--retry-changed` has said that a script was edited. It is part of the digest's salt. */
-  readonly edition: number
-  readonly digest: string
-  /** The selectors as text. A cluster that is finished for some nodes is not finished for others. */
-  readonly selection: string
-  readonly isAppliedOnce: boolean
-  /** The clusters of the file, so that Kobe notices if one is taken out of an unfinished round. One that has not answered has no ID. */
-  readonly clusters?: readonly { readonly context: string; readonly id?: string | undefined }[]
-}
+import type { Round } from './round.ts'
 
 export interface RoundMark extends Omit<Round, 'isAppliedOnce'> {
   /** When the round reached the cluster with this command. */
@@ -106,7 +94,7 @@ const HARMLESS: readonly unknown[] = [
 ]
 
 /** Returns true if the run has nothing left but blocked, set-aside and excluded nodes, and nothing else has stopped it. */
-export function hasFinishedCluster(record: RunRecord, account: Account): boolean {
+function hasFinishedCluster(record: RunRecord, account: Account): boolean {
   const { operation } = record
   const setAside = new Set(setAsideNodes(record).map(({ node }) => node))
   const mayRemain = (one: NodeAccount): boolean =>

@@ -9,7 +9,7 @@ import type { PodPlacement } from '../../placement/model.ts'
 import type { ClusterNode } from '../model.ts'
 import { lockOf } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
-import { isForced, isServing, type RunFacts } from '../state/run-facts.ts'
+import { isForced, isServing, podsOn, type RunFacts } from '../state/run-facts.ts'
 import { awaitedDaemonSets, doomedDaemons } from './daemons.ts'
 import { floorFor, hasUnbudgetedMembers, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
 import { podState } from './pod-state.ts'
@@ -21,7 +21,6 @@ import {
   isReadyPod,
   nodeNameOf,
   podsOfController,
-  podsOn,
   type Workload,
   workloadOfPod,
   workloadRecords,

@@ -18,10 +18,10 @@ import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
-import { isForced, type RunFacts } from '../state/run-facts.ts'
+import { isForced, podsOn, type RunFacts } from '../state/run-facts.ts'
 import { isUnready } from './pod-health.ts'
 import { startsFirst } from './start-first.ts'
-import { budgetsCovering, isReadyPod, nodeNameOf, podsOn } from './workloads.ts'
+import { budgetsCovering, isReadyPod, nodeNameOf } from './workloads.ts'
 
 const evictablePods = (facts: RunFacts, members: readonly ClusterNode[]): TrimmedPod[] =>
   members.flatMap(({ name }) => podsOn(facts, name)).filter((pod) => needsNewPlace(pod) && isReadyPod(facts, pod))

@@ -22,7 +22,7 @@ import { writtenOffNodes } from '../limits/set-aside.ts'
 import type { ClusterNode } from '../model.ts'
 import { isDue, isResumed } from '../state/command.ts'
 import type { Problem } from '../state/problem.ts'
-import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
+import { isServing, momentOf, podsOn, type RunFacts } from '../state/run-facts.ts'
 import { createdAt, failureOf, isFlapping, isStarting, isUnready, lacksNode } from './pod-health.ts'
 import {
   isLive,
@@ -31,7 +31,6 @@ import {
   nameWithKind,
   nodeNameOf,
   podsOfController,
-  podsOn,
   REVISION_HASH,
 } from './workloads.ts'
 

@@ -14,9 +14,9 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { controllerKey, podFilter } from '../../drain/pod.ts'
 import { priorityOf } from '../../placement/find-place.ts'
 import { isPlaceholder } from '../../placement/preemption.ts'
-import { momentOf, type RunFacts } from '../state/run-facts.ts'
+import { momentOf, podsOn, type RunFacts } from '../state/run-facts.ts'
 import { createdAt, hasCrashedBefore, isFlapping, isUnready, lacksNode } from './pod-health.ts'
-import { findWorkload, isLive, isRevised, nodeNameOf, podsOfController, podsOn } from './workloads.ts'
+import { findWorkload, isLive, isRevised, nodeNameOf, podsOfController } from './workloads.ts'
 
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 

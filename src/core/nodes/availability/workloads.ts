@@ -18,12 +18,11 @@ import { controllerKey, ownerName, podsByController } from '../../drain/pod.ts'
 import { groupKeyOf } from '../../drain/pod-groups.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
-import { snapshotOf } from '../../placement/snapshot.ts'
 import type { ClusterNode } from '../model.ts'
 import { lendsPod } from '../state/command.ts'
 import { isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
-import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
+import { isServing, momentOf, podsOn, type RunFacts } from '../state/run-facts.ts'
 import { awaitsReplacement } from '../state/surge.ts'
 import { kindKey, podsOfOtherOwners, sampleOfWorkload } from './other-owners.ts'
 import { isUnready } from './pod-health.ts'
@@ -183,9 +182,6 @@ export function isRevised({ lock }: RunFacts, { uid, kind, revision }: Workload)
   const record = workloadRecords(lock).get(uid)
   return (record?.recovered === true || kind === 'Other') && isNewRevision(record?.revision, revision)
 }
-
-export const podsOn = ({ observed: { scheduling } }: RunFacts, node: string): TrimmedPod[] =>
-  (scheduling && snapshotOf(scheduling).host(node))?.residents.map(({ pod }) => pod) ?? []
 
 export const podsOfController = ({ observed: { scheduling } }: RunFacts, uid: string): readonly TrimmedPod[] =>
   (scheduling && podsByController(scheduling.pods).get(uid)) ?? NO_PODS

@@ -1,10 +1,11 @@
 import { servedClaims, volumeGroupsOf } from '../../drain/successors.ts'
 import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/blocking-pods.ts'
-import { nodesStillUp, podsOn } from '../availability/workloads.ts'
+import { nodesStillUp } from '../availability/workloads.ts'
 import { copiesAtRisk } from '../limits/local-data.ts'
 import { crowdedOut, placementsOf, podsWithoutRoom } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { podsOn } from '../state/run-facts.ts'
 import { surges } from '../state/surge.ts'
 
 /** Returns the nodes that cannot be drained together with the others. */

@@ -4,9 +4,10 @@
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import { isEndpoint, nodeNameOf, podsOn } from '../availability/workloads.ts'
+import { isEndpoint, nodeNameOf } from '../availability/workloads.ts'
 import { lostNodes } from '../state/leases.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { podsOn } from '../state/run-facts.ts'
 import { type Subject, subjectKey, subjectsOfPod } from './subjects.ts'
 
 /** A change to a pod. `before` and `after` are each set only if the pod was a Ready endpoint at that point. */

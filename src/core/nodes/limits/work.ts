@@ -2,7 +2,6 @@
 
 import { memoize } from '../../../base/memoize.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
-import { podsOn } from '../availability/workloads.ts'
 import type { ClusterNode } from '../model.ts'
 import { isDue, lendsPod } from '../state/command.ts'
 import { isAutomatic } from '../state/operation.ts'
@@ -16,6 +15,7 @@ import {
   isSelected,
   isServing,
   isStopped,
+  podsOn,
   type RunFacts,
 } from '../state/run-facts.ts'
 import { isSuspect } from '../state/suspect.ts'

@@ -19,11 +19,11 @@ import { MAX_NAMED, titled } from '../availability/records/interruptions.ts'
 import { lastingRefusal } from '../availability/refusals/refusals.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
-import { allWorkloads, budgetsCovering, nodeNameOf, podsOn, workloadOfPod } from '../availability/workloads.ts'
+import { allWorkloads, budgetsCovering, nodeNameOf, workloadOfPod } from '../availability/workloads.ts'
 import { isRunningJob } from '../limits/workload.ts'
 import type { ForeseenGap } from '../state/cluster-insight.ts'
 import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
-import { isForced, isServing, type RunFacts } from '../state/run-facts.ts'
+import { isForced, isServing, podsOn, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import {
   type DrainedTogether,

@@ -12,10 +12,10 @@ import { someOf } from '../../../base/some-of.ts'
 import { hasDrainLabel } from '../../drain/filters.ts'
 import { isCritical, isOverdue, podName } from '../../drain/pod.ts'
 import { evictions } from '../availability/index.ts'
-import { isLive, podsOn } from '../availability/workloads.ts'
+import { isLive } from '../availability/workloads.ts'
 import type { ClusterNode } from '../model.ts'
 import { isGoingDown } from '../state/node-progress.ts'
-import { isServing, MAX_DAEMON_STOP_MS, momentOf, type RunFacts } from '../state/run-facts.ts'
+import { isServing, MAX_DAEMON_STOP_MS, momentOf, podsOn, type RunFacts } from '../state/run-facts.ts'
 import type { NextStep } from '../state/step-view.ts'
 
 /** The pod annotations that opt a pod in with `true`, and out with `false`. The second is the cluster autoscaler's. */

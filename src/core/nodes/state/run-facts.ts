@@ -1,5 +1,6 @@
 /** Computes the facts that all rules of a node operation share, once in each reconcile. */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
@@ -13,6 +14,7 @@ import type {
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { labelsMatch } from '../../../base/label-selector.ts'
+import { snapshotOf } from '../../placement/snapshot.ts'
 import type { ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { commandTimeMs } from './command.ts'
@@ -281,3 +283,6 @@ export function drainStart(facts: RunFacts, node?: string): number {
 /** Returns true if the operation's drains delete the remaining pods at their deadline. */
 export const isForced = ({ spec, observed }: RunFacts): boolean =>
   spec.drain.onTimeout === 'Force' || observed.operation.spec.drainTimeout !== undefined
+
+export const podsOn = ({ observed: { scheduling } }: RunFacts, node: string): TrimmedPod[] =>
+  (scheduling && snapshotOf(scheduling).host(node))?.residents.map(({ pod }) => pod) ?? []

@@ -31,7 +31,7 @@ function selectedNodes(input: CommandInput, all: readonly Node[]): Node[] {
 }
 
 /** Returns how the selected nodes of a cluster stand with the change. */
-export async function readStandings(
+async function readStandings(
   { signal }: CommandContext,
   cluster: UserCluster,
   input: CommandInput,

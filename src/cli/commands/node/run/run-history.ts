@@ -31,7 +31,7 @@ function chosenRuns(input: CommandInput, runs: readonly HistoryEntry[], now: num
     .filter(({ nodes }) => names === undefined || nodes.length > 0)
 }
 
-export async function historyOf({ client, clock, context, server }: UserCluster, input: CommandInput) {
+async function historyOf({ client, clock, context, server }: UserCluster, input: CommandInput) {
   const history = await readHistory(client).catch((error: unknown) => {
     throw error instanceof RunError
       ? new UserError(error.message, { why: error.advice.why, fix: error.advice.fix })
@@ -58,7 +58,7 @@ function describeNodes({ nodes, earlier = [] }: HistoryEntry): string {
 const describeProof = ({ proof, checks = [] }: HistoryEntry): string | undefined =>
   proof && checks.length > 0 ? `${proof}, with ${checks.join(', ')}` : proof
 
-export function printHistory({ output, format }: CommandContext, input: CommandInput, view: HistoryView): void {
+function printHistory({ output, format }: CommandContext, input: CommandInput, view: HistoryView): void {
   const { completeSince, missing, unfinished, runs } = view
   output.line(completeSince ? `The history is complete since ${completeSince}.` : 'This cluster has no history yet.')
   if (missing.length > 0)

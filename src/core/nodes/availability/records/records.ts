@@ -21,7 +21,7 @@ import type { NodeAction } from '../../state/action.ts'
 import { setLock } from '../../state/held-cluster.ts'
 import { after } from '../../state/lifetimes.ts'
 import { awaitsAutoscaler } from '../../state/make-room.ts'
-import { AUTOSCALER_PATIENCE_MS, autoscalerWaitMs, momentOf, type RunFacts } from '../../state/run-facts.ts'
+import { AUTOSCALER_PATIENCE_MS, autoscalerWaitMs, momentOf, podsOn, type RunFacts } from '../../state/run-facts.ts'
 import { POLL_MS, type Step } from '../../state/step.ts'
 import { truncate } from '../../state/step-view.ts'
 import { bounded, merged, withLatest } from '../../state/stored-lists.ts'
@@ -47,7 +47,6 @@ import {
   isRevised,
   leavingNodes,
   nodesToDrain,
-  podsOn,
   unreadableWorkloads,
   workloadNamed,
   workloadOfPod,
