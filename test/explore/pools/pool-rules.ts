@@ -251,7 +251,13 @@ const createsFit: Rule = (given) => {
   const atOnce = observed.pool.spec.maxConcurrentCreates ?? observed.capabilities.maxConcurrentCreates
   const room = members < ceiling && !creating.some(isBlocked) && observed.expectationsMet && !inBackoff
   const highest = observed.pool.status?.highestIndex ?? 0
+  // After repeated failures, a pool may go beyond the size at which they began by only one member.
+  const limit = given.status.creationLimit
+  const started = observed.instances.filter(({ status }) => status?.readySince !== undefined).length + staying.length
+  const allowed = limit === undefined || limit.state === 'Lifted' ? Number.POSITIVE_INFINITY : limit.size + 1 - started
   return [
+    creates.length > Math.max(0, allowed) &&
+      `R25: ${creates.length} creates beside ${started} members, the limit is ${limit?.size}`,
     creates.length > 0 &&
       members + creates.length > ceiling &&
       `R6: ${members} members and ${creates.length} creates, the ceiling is ${ceiling}`,
@@ -260,6 +266,7 @@ const createsFit: Rule = (given) => {
       `R6: ${have} members and ${creates.length} creates, ${most} wanted`,
     creates.length === 0 &&
       room &&
+      allowed > 0 &&
       !given.hasGolden &&
       staying.length < atOnce &&
       have < warm + extra + queue &&
