@@ -54,10 +54,14 @@ interface Seen {
   readonly leases: Map<string, LeaseEntry>
   readonly members: Map<string, MemberEntry>
   isUnsaved: boolean
+  /** When this process last began to store the record, or 0. */
+  savedAt: number
   changesSinceTrim: number
 }
 
 const WRITE_INTERVAL_MS = 60_000
+/** It exceeds the interval by the time that a write may take, so a busy pool causes no further writes. */
+const MAX_UNSAVED_SECONDS = 70
 /** An entry stays in memory for this long even in the busiest pool, so that a write has added its hours to the history. */
 const KEEP_SECONDS = 180
 
@@ -66,10 +70,6 @@ const recordOf = ({ since, leases, members }: Seen): UsageRecord => ({
   leases: [...leases.values()],
   members: [...members.values()],
 })
-
-/** A running lease adds hours all the time. They would be lost if it ended just before a crash, and its object with it. */
-const needsSaving = ({ isUnsaved, leases }: Seen): boolean =>
-  isUnsaved || leases.values().some(({ boundAt, endedAt }) => boundAt !== undefined && endedAt === undefined)
 
 const isDamaged = (stored: UsageRecord | null | undefined): boolean =>
   stored !== undefined && intactRecord(stored) === undefined
@@ -82,6 +82,8 @@ export class UsageLog {
   readonly #startedAt: number
   /** The usage that this process has observed, by pool UID. */
   readonly #seen = new Map<string, Seen>()
+  /** Its abort ends the wait for the next write. */
+  #saveSoon = new AbortController()
 
   constructor(deps: UsageDeps) {
     this.#deps = deps
@@ -106,8 +108,9 @@ export class UsageLog {
   /** Stores the records that have changed, once a minute, until the signal aborts. */
   async keepSaving(client: KubeClient, signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#deps.clock.after(WRITE_INTERVAL_MS, signal)
+      await this.#deps.clock.after(WRITE_INTERVAL_MS, AbortSignal.any([signal, this.#saveSoon.signal]))
       if (signal.aborted) return
+      this.#saveSoon = new AbortController()
       await this.save(client)
     }
   }
@@ -117,8 +120,9 @@ export class UsageLog {
     const { caches, log } = this.#deps
     for (const pool of caches.pools.list()) {
       const seen = this.#seen.get(pool.metadata.uid)
-      if (seen === undefined || !needsSaving(seen) || pool.metadata.deletionTimestamp !== undefined) continue
+      if (seen === undefined || !seen.isUnsaved || pool.metadata.deletionTimestamp !== undefined) continue
       seen.isUnsaved = false
+      seen.savedAt = this.#now()
       try {
         await updateRecord<UsageRecord>(client, usageOf(pool), (stored) => {
           if (isDamaged(stored)) this.#warnOfDamage(pool)
@@ -164,6 +168,7 @@ export class UsageLog {
         leases: new Map(),
         members: new Map(),
         isUnsaved: false,
+        savedAt: 0,
         changesSinceTrim: 0,
       })
       // The informers sync in any order, so this pool's leases and members may have arrived before the pool itself.
@@ -181,6 +186,10 @@ export class UsageLog {
     if (isDeepStrictEqual(known, entry)) return
     seen.leases.set(entry.id, entry)
     this.#changed(seen)
+    // A quiet pool writes nothing while a lease runs. A crash before the next write would lose all of that time.
+    const { boundAt, endedAt } = entry
+    if (boundAt === undefined || endedAt === undefined || known?.endedAt !== undefined) return
+    if (endedAt - Math.max(boundAt, seen.savedAt) > MAX_UNSAVED_SECONDS) this.#saveSoon.abort()
   }
 
   #settingAt(pool: ClusterPool, place: number): SizeSetting {

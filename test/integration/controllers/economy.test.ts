@@ -47,6 +47,23 @@ describe('a settled pool', () => {
     // Three Ready members and a leased one, twice a minute.
     expect(probes(world) - before.probes).toBe(80)
   })
+
+  it('keeps the time of a long lease that ends just before a crash', async () => {
+    await using world = await createOperatorWorld(host, { stepped: true })
+    const pool = await world.makePool('a', { size: 1 })
+    await world.untilWarm('a', 1)
+    const name = (await world.makeLease('a', { ttl: '10h' })).metadata.name!
+    await world.untilBound(name)
+    await pass(world, 630, 10)
+    await world.release(name)
+    await world.until('the lease is gone', () => world.lease(name) === undefined)
+    await world.quiet()
+    await world.operator().crash()
+    const { deps } = await world.start()
+    const { history } = await deps.usage.read(pool)
+    const held = history.days.flatMap(({ heldSeconds }) => heldSeconds).reduce((sum, [, seconds]) => sum + seconds, 0)
+    expect(held).toBeGreaterThanOrEqual(629)
+  })
 })
 
 const probes = (world: OperatorWorld) => world.backend.calls.filter(({ method }) => method === 'probe').length
