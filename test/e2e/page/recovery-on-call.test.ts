@@ -174,7 +174,7 @@ describe.runIf(needs('chromium'))('being on call with the web page', () => {
       await tab.go(view)
       await tab.see(view === 'clusters' ? 'Existing clusters' : view === 'clusters/demo' ? 'Zone a' : 'Requested by')
       await tab.see(/^Nodes left out$/)
-      await tab.see(/Left out: worker-2: .*do-not-disrupt/)
+      await tab.see(/Skipped: worker-2: .*do-not-disrupt/)
       await look(`left-out-${view.split('/')[0]}`)
     }
     await tab.see(/^1 of 2 nodes done, 1 left out$/)
