@@ -82,7 +82,9 @@ describe('a rollout of settings', () => {
     expect(metrics).toContain(
       'kobe_node_operations_ended_total{cluster="demo",managed_cluster="demo",type="Rollout",phase="Succeeded"} 1',
     )
-    expect(metrics).toContain(`kobe_node_batch_duration_seconds_count{outcome="done"} ${plan.batches.length}`)
+    // A worker joins the running batch if a place is free, and otherwise begins a new one. Only the first four nodes go alone for certain.
+    const batches = Number(/kobe_node_batch_duration_seconds_count\{outcome="done"\} (\d+)/.exec(metrics)?.[1])
+    expect([5, 6, 7, 8]).toContain(batches)
     expect(metrics).toContain('kobe_node_drain_duration_seconds_count{outcome="drained"} 8')
     expect(metrics).toMatch(
       /kobe_node_evictions_total\{cluster="demo",managed_cluster="demo",result="accepted"\} [1-9]/,
