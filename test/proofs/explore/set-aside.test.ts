@@ -64,12 +64,15 @@ async function switchOff(cell: Cell, name: string): Promise<void> {
 
 const FIVE = { chosen: 5, apps: [deployment('web', 5)], keeps: { web: 3 } }
 
-test('a command that fails everywhere costs one node under --max-failed 5, also on the next night', () =>
+test('a command that fails everywhere costs two nodes under --max-failed 5, however many nights follow', () =>
   inCluster(FIVE, async ({ run }) => {
-    for (const _night of [1, 2]) {
+    const nights: unknown[] = []
+    for (const _night of [1, 2, 3, 4]) {
       const { ran, phase } = await run({ options: { maxFailed: 5, scheduled: true }, onlyIf: () => 0 }, () => 1)
-      expect([phase, ran]).toEqual(['Failed', [worker(1)]])
+      expect(phase).toBe('Failed')
+      nights.push(ran)
     }
+    expect(nights).toEqual([[worker(1)], [worker(2)], workers(2), workers(2)])
   }))
 
 test('a failure beyond the limit stops the run, and a resume with a higher limit retries the failed nodes last', () =>
