@@ -19,7 +19,7 @@ export const LEASE_REASONS = {
   QueueTimeout: 'QueueTimeout',
   /** The lease was released, because for longer than `idleTimeout` its cluster was not used and no heartbeat arrived. */
   IdleTimeout: 'IdleTimeout',
-  /** The client that waited for the lease has been silent for a minute. The request gets no cluster, and ends unless the client returns. A cluster that the client has not collected is released. */
+  /** The client that waited for the lease has been silent for a minute. The request gets no cluster, and ends unless the client returns. If the lease already has a cluster, whose kubeconfig the client has never fetched, that cluster is released. */
   ClientSilent: 'ClientSilent',
   /** The requested diagnostics are stored. */
   DiagnosticsStored: 'DiagnosticsStored',
