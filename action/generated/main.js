@@ -1868,7 +1868,7 @@ function policyLines(pods) {
 	return [
 		...lines,
 		...more > 0 ? [`isolated: ${plural(more, "more pod")}`] : [],
-		...countIn(pods, "dns") > 0 ? ["isolated: to allow DNS, allow port 53 of the pods k8s-app=kube-dns in kube-system"] : []
+		...countIn(pods, "dns") > 0 ? ["isolated: to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system"] : []
 	];
 }
 const isDefaultStatus = (status) => Object.keys(status).length === 0 || Number(status["observedGeneration"]) < 1;

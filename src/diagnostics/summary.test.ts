@@ -99,6 +99,6 @@ test('it names the policies of isolated pods, and begins with those that have lo
     'isolated: pods shop/web-1, shop/web-2: networkpolicies shop/deny, shop/web dropped 5 outgoing packets, 2 DNS packets',
     'isolated: pods shop/web-3: networkpolicies shop/deny, shop/web dropped 1 incoming packet',
     'isolated: pods shop/db: networkpolicies shop/deny dropped no packet',
-    'isolated: to allow DNS, allow port 53 of the pods k8s-app=kube-dns in kube-system',
+    'isolated: to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system',
   ])
 })

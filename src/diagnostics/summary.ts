@@ -133,7 +133,9 @@ function policyLines(pods: readonly Fields[]): string[] {
     ...lines,
     ...(more > 0 ? [`isolated: ${plural(more, 'more pod')}`] : []),
     ...(countIn(pods, 'dns') > 0
-      ? ['isolated: to allow DNS, allow port 53 of the pods k8s-app=kube-dns in kube-system']
+      ? [
+          'isolated: to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system',
+        ]
       : []),
   ]
 }

@@ -90,7 +90,9 @@ export class NetworkPolicies {
   /** Names the pod on which Kobe relies in place of its own rules. A monitoring agent can look like an engine, and enforces nothing. */
   assumption(): string | undefined {
     const { first } = this.#engines
-    return this.#gap && first && `Kobe has not enforced the NetworkPolicies, and assumes that the pod ${first} has`
+    return (
+      this.#gap && first && `Kobe has not enforced the NetworkPolicies, and assumes that the pod ${first} has done so`
+    )
   }
 
   async isolatedPods(): Promise<IsolatedPod[]> {
