@@ -120,7 +120,7 @@ export class UsageLog {
     const { caches, log } = this.#deps
     for (const pool of caches.pools.list()) {
       const seen = this.#seen.get(pool.metadata.uid)
-      if (seen === undefined || !seen.isUnsaved || pool.metadata.deletionTimestamp !== undefined) continue
+      if (!seen?.isUnsaved || pool.metadata.deletionTimestamp !== undefined) continue
       seen.isUnsaved = false
       seen.savedAt = this.#now()
       try {

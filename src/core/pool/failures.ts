@@ -78,7 +78,10 @@ export function accountFailures(input: FailureInput): FailureAccount {
   const limit =
     status?.creationLimit || fresh.length > 0
       ? nextLimit({
-          ...{ consecutive, hasFreshFailure: fresh.length > 0, hasSucceeded, now },
+          consecutive,
+          hasFreshFailure: fresh.length > 0,
+          hasSucceeded,
+          now,
           before: isEdited ? undefined : status?.creationLimit,
           members: (input.all ?? members).filter(({ uid }) => !failed.has(uid)),
         })

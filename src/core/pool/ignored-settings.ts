@@ -30,11 +30,11 @@ export function ignoredSettings({ observed, options }: PoolFacts): Note | undefi
   return parts.length === 0 ? undefined : { reason: Reason.SpecIgnored, message: parts.join('; '), level: 'Warning' }
 }
 
-const ignoredForecast = memoize(({ forecast: { timeZone = 'UTC' } = { servedAtOnce: '' } }: PoolSpec): string[] =>
-  timeZone === 'UTC' || isTimeZone(timeZone)
-    ? []
-    : [`spec.forecast has no effect: its time zone ${timeZone} is unknown; use an IANA name such as Europe/Berlin`],
-)
+const ignoredForecast = memoize(({ forecast }: PoolSpec): string[] => {
+  const timeZone = forecast?.timeZone ?? 'UTC'
+  if (timeZone === 'UTC' || isTimeZone(timeZone)) return []
+  return [`spec.forecast has no effect: its time zone ${timeZone} is unknown; use an IANA name such as Europe/Berlin`]
+})
 
 /** Returns a message for each duration that is too long to be used. The CRD's schema checks only a duration's format, not its length. */
 function overlongDurations({

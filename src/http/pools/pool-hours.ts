@@ -56,8 +56,9 @@ const invalid = (field: string, detail: string): ApiError => new ApiError('inval
 
 function dayIn(query: HoursQuery, field: keyof HoursQuery): number | undefined {
   const date = query[field]
+  if (date === undefined) return undefined
   const day = Date.parse(`${date}T00:00:00Z`) / DAY_MS
-  if (date === undefined || (Number.isInteger(day) && dateOf(day) === date)) return date === undefined ? undefined : day
+  if (Number.isInteger(day) && dateOf(day) === date) return day
   throw invalid(field, `${field} must be a day of the calendar, written like 2027-01-31`)
 }
 
@@ -87,7 +88,10 @@ export function poolHours(history: History, query: HoursQuery, principal: Princi
   const maySee = (team: string): boolean => hasAllTeams || team === teamKey(principal)
   const days = history.days.filter(({ day }) => from <= day && day <= to)
   return {
-    ...{ from: dateOf(from), to: dateOf(to), hasAllTeams, ...sumsOf(days, maySee) },
+    from: dateOf(from),
+    to: dateOf(to),
+    hasAllTeams,
+    ...sumsOf(days, maySee),
     completeSince: formatTimestamp(Math.max(history.since * 1000, oldest * DAY_MS)),
     wasDamaged: history.isAfterDamage === true && history.since * 1000 > from * DAY_MS,
     days: days.map((one) => ({ day: dateOf(one.day), ...sumsOf([one], maySee) })),
