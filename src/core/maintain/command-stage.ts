@@ -275,7 +275,7 @@ function afterOutcome(
   now: number,
 ): ['Waiting' | 'Failed', string] {
   if (hasSucceeded(command))
-    return ['Waiting', awaitedReboot(record, command, node, now) ?? 'its kubelet has not renewed its Lease yet']
+    return ['Waiting', awaitedReboot(record, command, node, now) ?? 'its kubelet has not reported back yet']
   // The command may have failed only because its machine was being terminated.
   if (command.isBeingRemoved) return ['Waiting', `${describeOutcome(command)}, and an autoscaler is removing it`]
   return ['Failed', describeOutcome(command)]

@@ -131,8 +131,8 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     )
     await kill(run)
     const resumed = world.maintain('--resume')
-    await resumed.says('worker-2  waiting: its kubelet has not renewed its Lease yet')
-    expect(resumed.output()).toContain('worker-2: its kubelet has not renewed its Lease yet: the run would wait')
+    await resumed.says('worker-2  waiting: its kubelet has not reported back yet')
+    expect(resumed.output()).toContain('worker-2: its kubelet has not reported back yet: the run would wait')
     expect(resumed.output()).not.toContain('worker-2  running patch.sh')
     // A kubelet that starts can renew its Lease before it reports the new boot ID.
     const body = { spec: { renewTime: new Date().toISOString().replace('Z', '000Z') } }
