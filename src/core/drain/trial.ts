@@ -75,5 +75,6 @@ export function describeTrials(previews: readonly NodePreview[], answers: TrialA
   const silent = count('NoAnswer', 'Throttled')
   const unanswered = silent === 0 ? '' : `; it did not answer for ${silent}, so Kobe stopped asking`
   const rest = responses.length < evicts.length ? ` that Kobe checked, out of ${evicts.length}` : ''
-  return `the API server would now refuse ${refused} of ${plural(responses.length, 'planned eviction')}${rest}${unanswered}`
+  const verdict = refused + silent === 0 ? `allow ${responses.length}` : `refuse ${refused}`
+  return `the API server would now ${verdict} of ${plural(responses.length, 'planned eviction')}${rest}${unanswered}`
 }

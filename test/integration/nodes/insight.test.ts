@@ -46,7 +46,7 @@ describe('what is asked about a cluster', () => {
       ['control', 3, 0],
       ['workers', 5, 5],
     ])
-    expect(notes.map(({ message }) => message)).toContain('the API server would now refuse 0 of 12 planned evictions')
+    expect(notes.map(({ message }) => message)).toContain('the API server would now allow 12 of 12 planned evictions')
     expect(await evictable()).toEqual(before)
   })
 
