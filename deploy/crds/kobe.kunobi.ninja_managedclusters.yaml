@@ -4067,7 +4067,7 @@ spec:
                       maxLength: 64
                       type: string
                     clusterStepDone:
-                      description: Whether a stopped upgrade had already done its cluster-wide step. Such an upgrade is unfinished until every node runs the target version.
+                      description: Whether a stopped upgrade had already done its cluster-wide step, such as `kubeadm upgrade apply`. Such an upgrade is unfinished until every node runs the target version.
                       type: boolean
                   required:
                     - version

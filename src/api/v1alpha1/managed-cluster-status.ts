@@ -264,7 +264,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
       version: name('The target version of the upgrade.', { maxLength: 64 }),
       clusterStepDone: optional(
         flag(
-          'Whether a stopped upgrade had already done its cluster-wide step. Such an upgrade is unfinished until every node runs the target version.',
+          'Whether a stopped upgrade had already done its cluster-wide step, such as `kubeadm upgrade apply`. Such an upgrade is unfinished until every node runs the target version.',
         ),
       ),
     }),
