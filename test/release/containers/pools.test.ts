@@ -188,8 +188,9 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
       'kubelet does not match its checksum',
     )
     const mirror = 'KOBE_KUBERNETES_MIRROR=http://127.0.0.1/mirror'
+    // The pod waits for its input, because kubectl misses whatever a container prints before it has attached.
     const built = await sh(
-      `${mirror} KOBE_NODE_BASE=${NODE_BASE} ${LOCAL} --load shop:dev -- kubectl run p --image shop:dev --rm -i --restart Never --command -- expr 6000 + 789 2>&1`,
+      `echo 789 | ${mirror} KOBE_NODE_BASE=${NODE_BASE} ${LOCAL} --load shop:dev -- kubectl run p --image shop:dev --rm -i --restart Never --command -- sh -c 'read n; expr 6000 + $n' 2>&1`,
     )
     expect(built).toMatch(/fetching kubelet.*building the node image: step.*6789/s)
     await sh(`${RESTART}; kobe pool status --wait`)
