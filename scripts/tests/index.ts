@@ -107,7 +107,8 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
   const began = performance.now()
   console.log(`\n== ${stage.name} (test files: ${files.length})`)
   provide(files.flatMap(toolsOf))
-  const isWhole = files.length === stage.files.length && testNamePattern === undefined
+  // The time of a stage with one file is already recorded as that file's.
+  const isWhole = files.length > 1 && files.length === stage.files.length && testNamePattern === undefined
   const started = [...files, ...checks.map(([name]) => name)]
   const recordPasses = beginRecording(started, request)
   const results = await Promise.all([

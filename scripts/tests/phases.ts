@@ -60,8 +60,9 @@ export const filesOutsideGate = (): string[] => [
   ...filesIn(slowPhases()).filter((file) => !SLOW_GATE_FILES.includes(file)),
 ]
 
+/** Each file is a stage, so that an interrupted part keeps the passes that it took an hour to earn. */
 const releasePhases = (): Phase[] =>
-  [...RELEASE_PARTS.keys()].map((name) => [stage(['release'], { name, files: filesOfPart(name) })])
+  [...RELEASE_PARTS.keys()].flatMap(filesOfPart).map((file) => [stage(['release'], { name: file, files: [file] })])
 
 /** A name finds its files also outside of a command's fixed set. */
 export const COMMANDS: Readonly<Record<string, (hasNames: boolean) => readonly Phase[]>> = {

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ok } from '../../test/support/run.ts'
 import { latestChange } from './git.ts'
-import { filesOutsideGate } from './phases.ts'
+import { filesIn, filesOutsideGate } from './phases.ts'
 import { parseRequest } from './request.ts'
 import { SUITE_PATHS } from './suite-paths.ts'
-import { globMatcher, partsFor, RELEASE_PARTS, releaseAdvice, SUITES, suitesOf } from './suites.ts'
+import { filesOfPart, globMatcher, partsFor, RELEASE_PARTS, releaseAdvice, SUITES, suitesOf } from './suites.ts'
 import { filesOf, ROOT, TIER_NAMES } from './tiers.ts'
 
 test('every release file is in one part, and every part has a file', () => {
@@ -51,5 +51,5 @@ test('the advice follows the changed paths', async () => {
 
 test.each([...RELEASE_PARTS.keys()])('the name %s chooses that whole part and no file of another', (part) => {
   const { phases, isChosen } = parseRequest(['release', part])
-  for (const { name, files } of phases.flat()) expect(files.filter(isChosen)).toEqual(name === part ? files : [])
+  expect(filesIn(phases).filter(isChosen)).toEqual(filesOfPart(part))
 })

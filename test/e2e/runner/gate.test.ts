@@ -218,11 +218,17 @@ test('a recorded pass survives a new history, and counts only while its inputs h
   expect(runs()).toEqual([2])
 })
 
-test('an unhandled error records no file of its release part', async () => {
+test('the pass of a release file is recorded before the next file begins', async () => {
+  const findsPass = `test('t', async () => expect((await import('node:fs')).readFileSync('scripts/tests/passes.json', 'utf8')).toContain('k3s/a'))`
+  const { command } = await createRepository({ 'release/backends/k3s/a': PASSES, 'release/backends/k3s/b': findsPass })
+  expect((await command('release')).last).toBe('2 passed, 0 failed')
+})
+
+test('an unhandled error records no file of its stage', async () => {
   const rejects = `test('t', () => { Promise.reject(new Error('lost')) })`
-  const { command } = await createRepository({ 'release/backends/k3s/a': PASSES, 'release/backends/k3s/b': rejects })
-  const log = expect.stringContaining('k3s         has 2 of 2 files left')
-  expect(await command('release')).toMatchObject({ code: 1, log })
+  const { dir, ci } = await createRepository({ 'e2e/a': PASSES, 'e2e/b': rejects })
+  expect(await ci('--all')).toMatchObject({ code: 1 })
+  expect(Object.keys(JSON.parse(readFileSync(join(dir, 'scripts/tests/passes.json'), 'utf8')))).toEqual(['lint'])
 })
 
 test('the gate adds what has changed since its pass, names what does not fit, and leaves the checkout clean', async () => {
