@@ -30,7 +30,10 @@ function unpackNode(files: string): void {
   for (const library of [...libraries, join(standard, 'librt.so.1')].filter((path) => existsSync(path))) {
     // The image has no ld.so.cache, so its loader would not find a library in another folder than that of libc.
     const isLoader = basename(library).startsWith('ld-')
-    copyInto(files, library, isLoader ? library : join(standard, basename(library)))
+    const path = isLoader ? library : join(standard, basename(library))
+    copyInto(files, library, path)
+    // Distributions ship libraries without debug information. A compiler that was built from source leaves 20 MB of it in libstdc++.
+    execFileSync('strip', ['--strip-debug', join(files, path)])
   }
   symlinkSync('../bin', join(files, 'usr/bin'))
 }
