@@ -7,7 +7,7 @@ import { processesOf } from '../../test/contract/pod-servers.ts'
 import { CONTROL_NODE, type ControlPlane, NAMESPACE, type VkobeWorld } from '../../test/support/harness/vkobe/world.ts'
 
 /** The process of the pod's first container. Node.js names its process after its main thread. */
-const FIRST_PROGRAM = { upstream: 'etcd', embedded: 'MainThread' }
+const FIRST_PROGRAM = { upstream: 'etcd', embedded: 'node-MainThread' }
 const SYNCER_CONTAINER = { upstream: 'syncer', embedded: 'control-plane' }
 
 export interface MemberStart {

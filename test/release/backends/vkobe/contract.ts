@@ -21,7 +21,7 @@ import {
 } from '../../../support/harness/vkobe/world.ts'
 
 /** Node.js names its process after its main thread. */
-const PROGRAMS = { upstream: 'kube-apiserver', embedded: 'MainThread' }
+const PROGRAMS = { upstream: 'kube-apiserver', embedded: 'node-MainThread' }
 
 export function contractTests(world: () => VkobeWorld, controlPlane: ControlPlane, reachesServers: boolean): void {
   backendContract('vkobe', () => createHarness(world(), controlPlane, reachesServers), {
