@@ -179,7 +179,9 @@ export function imageTests(context: () => { world: K3sWorld; lease: K3sLease; so
         ours('AccessPolicy', 'other', { spec: { auth: { token: { secretRef: 'other' } }, identity: 'other', rules } }),
       )
       const env = { KOBE_ENDPOINT: world.httpUrl(), KOBE_TOKEN: token }
-      await expect.poll(async () => (await load(lease.id, 'first.tar', { env })).code, POLL).toBe(4)
+      // A token that Kobe does not know yet gives the same exit code.
+      const stderr = expect.stringContaining(`you may not use the cluster of ${lease.id}`)
+      await expect.poll(() => load(lease.id, 'first.tar', { env }), POLL).toMatchObject({ code: 3, stderr })
     })
 
     test('is refused for a lease of another backend', async () => {
