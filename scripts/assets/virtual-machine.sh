@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Writes machine/{disk,kernel,initrd} into the working folder. Programs: KOBE_KUBERNETES and KOBE_CONTAINERS, as for cluster.sh.
 set -euo pipefail
-packages=linux-image-cloud-amd64,systemd-sysv,dbus,udev,kmod,iproute2,iptables,procps,apparmor,containerd,runc
+packages=linux-image-cloud-amd64,systemd-sysv,dbus,udev,kmod,iproute2,iptables,procps,apparmor,containerd,runc,libatomic1
 # The mounts of the installation end with their namespace.
 unshare --mount mmdebstrap --quiet --variant=minbase --include="$packages" bookworm root
 
