@@ -3,6 +3,7 @@
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { assertNever } from '../../../base/assert-never.ts'
+import { memoize } from '../../../base/memoize.ts'
 import { heldProblem } from '../availability/blocking-pods.ts'
 import { keptProblem } from '../availability/index.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
@@ -232,13 +233,19 @@ function deadNodeRecovered({ facts }: Situation, { entry, member }: StepView) {
   return isSound && !entry.surplus && !facts.batch?.surge && 'it is in service and up to date again'
 }
 
+/** These checks read every node of the cluster, and each node of a batch asks for them. */
+const clusterProblems = memoize((facts: RunFacts) => {
+  const outage = unplannedOutage(facts.observed)
+  return { outage, reasonToEnd: reasonToYield(facts.observed) ?? outage ?? growingPool(facts) }
+})
+
 /** The run then fails between batches, so that its error names only the node that went down. */
 function anotherNodeWentDown({ facts }: Situation) {
-  return unplannedOutage(facts.observed)
+  return clusterProblems(facts).outage
 }
 
 export function mustYield({ facts }: Pick<Situation, 'facts'>) {
-  return reasonToYield(facts.observed) ?? unplannedOutage(facts.observed) ?? growingPool(facts)
+  return clusterProblems(facts).reasonToEnd
 }
 
 function anotherNodeFailed({ facts, course, views }: Situation) {

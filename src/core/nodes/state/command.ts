@@ -1,6 +1,7 @@
 /** Gives the planner its view of `kobe node maintain`, in which a user's command takes the place of a node's restart. */
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
 import type { ClusterFacts, ClusterNode } from '../model.ts'
 import { isBeingRemoved } from './in-service.ts'
 import { named, type Problem } from './problem.ts'
@@ -22,19 +23,22 @@ export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean =>
 
 export const isNotChosen = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'NotChosen'
 
-/** Returns true if the node is selected for the run, and its command has not started yet. */
 export const lendsPod = (member: ClusterNode | undefined): boolean => member?.machine?.command?.lendsPod === true
 
+/** Returns true if the node is selected for the run, and its command has not started yet. */
 export const isDue = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'Due'
 
 export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): boolean => cluster === MAINTENANCE_OWNER
 
+const commandSpans = memoize((members: readonly ClusterNode[]) =>
+  members.flatMap(({ machine }) => machine?.command?.span ?? []).sort((a, b) => a.from - b.from),
+)
+
 /** Returns how much of the time between `since` and `now` the user's commands were running. Time in which several overlap counts once. */
 export function commandTimeMs({ members }: ClusterFacts, since: number, now: number): number {
-  const spans = members.flatMap(({ machine }) => machine?.command?.span ?? []).sort((a, b) => a.from - b.from)
   let total = 0
   let counted = since
-  for (const { from, to = now } of spans) {
+  for (const { from, to = now } of commandSpans(members)) {
     const end = Math.min(to, now)
     total += Math.max(0, end - Math.max(from, counted))
     counted = Math.max(counted, end)
