@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { AccessRule } from '../../api/v1alpha1/access-policy.ts'
-import { maxTtlMs, mayOnCluster, mayUsePool } from './rule.ts'
+import { applyRule, maxTtlMs, mayOnCluster, mayUsePool } from './rule.ts'
 
 const rule = (clusters?: AccessRule['clusters']): AccessRule => ({
   pools: ['*'],
@@ -11,6 +11,17 @@ const rule = (clusters?: AccessRule['clusters']): AccessRule => ({
 })
 
 describe('what a rule grants on pools', () => {
+  it('is one object for as long as the rule is, and still follows the backends of the pools', () => {
+    const [stored, rootPools] = [rule(), new Set<string>()]
+    const givesRoot = (pool: string) => rootPools.has(pool)
+    const applied = applyRule(stored, 'ci', givesRoot)
+    expect(applyRule(stored, 'ci', givesRoot)).toBe(applied)
+    expect(applyRule(rule(), 'ci', givesRoot)).not.toBe(applied)
+    expect(mayUsePool(applied, 'a')).toBe(true)
+    rootPools.add('a')
+    expect(mayUsePool(applied, 'a')).toBe(false)
+  })
+
   it.each([
     [['*'], 'ci', true],
     [['ci'], 'ci', true],

@@ -5,6 +5,7 @@ import type { AccessPolicy, AccessRule, ClusterVerb } from '../../api/v1alpha1/a
 import type { RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
+import { memoize } from '../../base/memoize.ts'
 import { isOpenRule } from './public-issuers.ts'
 
 /** Returns a rule's conditions. Each condition is a list of accepted claims, and a requester must have one claim from every list. */
@@ -54,8 +55,13 @@ export interface AppliedRule extends AccessRule {
   readonly mustName?: GivesRoot
 }
 
+const withMustName = memoize((mustName: GivesRoot) =>
+  memoize((rule: AccessRule): AppliedRule => ({ ...rule, mustName })),
+)
+
+/** Returns the same object until the rule changes, so that an open stream can tell that its caller's rule has not changed. */
 export const applyRule = (rule: AccessRule, policyName: string, givesRoot: GivesRoot | undefined): AppliedRule =>
-  policyName === LOCAL_ADMIN || givesRoot === undefined ? rule : { ...rule, mustName: givesRoot }
+  policyName === LOCAL_ADMIN || givesRoot === undefined ? rule : withMustName(givesRoot)(rule)
 
 export const mayUsePool = ({ pools, mustName }: AppliedRule, pool: string): boolean =>
   pools.includes(pool) || (pools.some((pattern) => fitsPattern(pattern, pool)) && !mustName?.(pool))

@@ -22,7 +22,8 @@ export function eventSource(deps: HttpDeps): Source {
   return {
     watch(changed, signal) {
       // Leases and operations are watched too, because an Event can arrive before the object that decides who may see it.
-      watchCaches(events, caches.leases, caches.operations)(changed, signal)
+      // A change of a pool's backend decides whether a wildcard in a rule covers the pool.
+      watchCaches(events, caches.leases, caches.operations, caches.pools)(changed, signal)
       events.start(signal).then(changed, changed)
     },
     read() {

@@ -9,7 +9,7 @@ import {
   type WorldOptions,
 } from '../../../test/support/harness/http-world.ts'
 import { EVENTS } from '../../api/builtin/core.ts'
-import { ACCESS_POLICIES, CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
+import { ACCESS_POLICIES, CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { createEventParser } from '../../client/event-parser.ts'
 
 let cleanup = new AsyncDisposableStack()
@@ -153,6 +153,19 @@ describe('the stream of the overview', () => {
     await expect.poll(() => stream.changes.at(-1)).toMatchObject({ remove: ['b'] })
     await world.kube.delete(ACCESS_POLICIES, ref)
     await expect.poll(() => stream.hasEnded).toBe(true)
+  })
+
+  it("takes away a pool's Events when a wildcard no longer covers the pool", async () => {
+    const world = await start()
+    const pool = { name: 'a', namespace: NAMESPACE }
+    await world.pool(pool.name)
+    await world.kube.create(EVENTS, { metadata: pool, involvedObject: { kind: 'ClusterPool', name: pool.name } })
+    await world.synced()
+    const stream = await follow(world.app, 'collections=events')
+    await expect.poll(() => stream.changes).toMatchObject([{ put: ['a'] }])
+    const backend = { type: 'embedded', embedded: { workloads: 'containers' } }
+    await world.kube.patch(CLUSTER_POOLS, pool, { type: 'merge', body: { spec: { backend } } })
+    await expect.poll(() => stream.changes.at(-1)).toMatchObject({ remove: ['a'] })
   })
 
   it('refuses one stream too many', async () => {
