@@ -8,7 +8,6 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { Steps } from '../../../base/steps.ts'
-import type { PodPlacement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
 import { getsTrial, hasTrials } from '../availability/proof/untried.ts'
@@ -22,18 +21,14 @@ import { spent } from '../run/plan-next.ts'
 import type { Problem } from '../state/problem.ts'
 import { isForced, isServing, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
-import { createProjection, type ProjectedCluster } from './projected-cluster.ts'
+import { createProjection, type ProjectedCluster, type Renewal } from './projected-cluster.ts'
 
-export interface PredictedBatch {
+export interface PredictedBatch extends Renewal {
   readonly group: string
   /** The nodes of the batch in their current state, in the order in which they are taken. */
   readonly members: readonly ClusterNode[]
   /** The problems that must be fixed before the batch can start. */
   readonly waitsFor: readonly Problem[]
-  /** The predicted destination of each pod on the batch's nodes, including pods that an earlier batch moved there. */
-  readonly placements: readonly PodPlacement[]
-  /** The UIDs of the workloads that are expected to have been tried once this batch is done. */
-  readonly tried: ReadonlySet<string> | undefined
   /** Whether the batch's pods were not placed, because earlier batches had already reached the limit of placed pods. */
   readonly isBeyondLimit?: boolean
 }
@@ -76,16 +71,17 @@ export function trialNotes(facts: RunFacts, batches: readonly PredictedBatch[]):
   if (!hasTrials(facts) || isForced(facts) || batches.some(({ isBeyondLimit }) => isBeyondLimit)) return []
   const controllers = new Set(batches.flatMap(({ placements }) => placements.map(({ controllerUid }) => controllerUid)))
   const workloads = new Set([...controllers].flatMap((uid) => findWorkload(facts, uid) ?? []))
-  const isTried = (uid: string): boolean => batches.at(-1)?.tried?.has(uid) === true
+  const allTried = new Set(batches.flatMap((batch) => batch.tried))
   const {
     tried = [],
     untried = [],
     withoutTrial = [],
   } = Object.groupBy(workloads, (workload) => {
     if (!getsTrial(facts, workload)) return 'withoutTrial'
-    return isTried(workload.uid) ? 'tried' : 'untried'
+    return allTried.has(workload.uid) ? 'tried' : 'untried'
   })
-  const last = batches.findIndex((batch) => tried.every(({ uid }) => batch.tried?.has(uid))) + 1
+  const uids = new Set(tried.map(({ uid }) => uid))
+  const last = batches.findLastIndex((batch) => batch.tried.some((uid) => uids.has(uid))) + 1
   const where = `on a ${facts.profile.words.target}`
   const which = untried.length + withoutTrial.length === 0 ? 'every' : 'every other'
   return [
@@ -115,13 +111,12 @@ function nextBatch(course: Prediction): PredictedBatch | undefined {
   if (waitsFor.length > 0) course.cluster.assumeRecovered(new Set(first.members.map(({ name }) => name)))
   const { group, members } = first.members.length > 0 ? first : (pick(course) ?? first)
   if (members.length === 0) return undefined
-  const placements = course.cluster.renew(members)
+  const renewal = course.cluster.renew(members)
   for (const { names } of course.left) for (const { name } of members) names.delete(name)
   return {
     group: group.name,
     members,
-    placements,
-    tried: course.cluster.facts.assumedTried,
+    ...renewal,
     waitsFor: waitsFor.concat(jobsProblem(course.cluster.facts, members) ?? []),
   }
 }

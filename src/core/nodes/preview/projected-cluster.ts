@@ -16,11 +16,18 @@ import { changesOf } from '../state/out-of-date.ts'
 import { restartIdOf } from '../state/restart.ts'
 import { hasNode, isServing, type RunFacts, replacementTarget, wantedOf } from '../state/run-facts.ts'
 
+export interface Renewal {
+  /** The predicted destination of each pod on the batch's nodes, including pods that an earlier batch moved there. */
+  readonly placements: readonly PodPlacement[]
+  /** The UIDs of the workloads that this batch is the first to try. */
+  readonly tried: readonly string[]
+}
+
 export interface ProjectedCluster {
   /** The projected state after the batches so far. */
   readonly facts: RunFacts
-  /** Treats these nodes as restarted: up to date, Ready, and without Kobe's cordon or boot ID annotation. Returns where their pods went. */
-  renew(members: readonly ClusterNode[]): readonly PodPlacement[]
+  /** Treats these nodes as restarted: up to date, Ready, and without Kobe's cordon or boot ID annotation. */
+  renew(members: readonly ClusterNode[]): Renewal
   /** Stops simulating pods, so that `renew` returns no placements from now on. */
   forgetPods(): void
   /** Assumes that all nodes other than those in `except` have recovered, and that all health checks pass. */
@@ -33,6 +40,8 @@ export function createProjection(start: RunFacts): ProjectedCluster {
   const byGroup = new Map([...start.byGroup].map(([group, own]) => [group, [...own]]))
   const places = new Map(members.map(({ name }, at) => [name, at]))
   const placesInGroup = new Map([...byGroup.values()].flatMap((own) => own.map(({ name }, at) => [name, at] as const)))
+  // All batches add to one set, because a copy for each would exhaust the operator's memory in a large cluster.
+  const assumedTried = new Set(start.assumedTried)
   const pods = start.observed.scheduling && projectPlacement(start.observed.scheduling)
   let facts: RunFacts = { ...start, byName, byGroup, observed: { ...start.observed, members, scheduling: pods?.facts } }
   const replace = (next: ClusterNode): void => {
@@ -49,12 +58,14 @@ export function createProjection(start: RunFacts): ProjectedCluster {
       return facts
     },
     renew(renewed) {
-      const placements = facts.observed.scheduling && pods?.apply(placementRequest(facts, renewed))
-      facts = { ...facts, assumedTried: triedAfter(facts, renewed, placements ?? []) }
+      const placements = (facts.observed.scheduling && pods?.apply(placementRequest(facts, renewed))) ?? []
+      const tried = [...triedBy(facts, renewed, placements).difference(assumedTried)]
+      for (const uid of tried) assumedTried.add(uid)
+      facts = { ...facts, assumedTried }
       for (const member of renewed) replace(renewedMember(facts, member))
       const back = renewed.filter(({ type }) => type !== 'worker')
       if (back.length > 0) observe({ etcd: etcdWith(facts, back), serving: servingWith(facts, back) })
-      return placements ?? []
+      return { placements, tried }
     },
     forgetPods: () => observe({ scheduling: undefined }),
     assumeRecovered(except) {
@@ -69,19 +80,17 @@ export function createProjection(start: RunFacts): ProjectedCluster {
 }
 
 /**
- * Returns the UIDs of the workloads that are tried once this batch is done. A pod meets the change if a target exists
+ * Returns the UIDs of the workloads that this batch tries. A pod meets the change if a target exists
  * or joins before its drain, or if it waits for its own node.
  */
-function triedAfter(
+function triedBy(
   facts: RunFacts,
   members: readonly ClusterNode[],
   placements: readonly PodPlacement[],
 ): ReadonlySet<string> {
   const hasTarget = hasTargetFor(facts, members)
   const moved = placements.filter(({ verdict }) => verdict === 'Waits' || (hasTarget && verdict !== 'DoesNotFit'))
-  const uids = moved.flatMap(({ controllerUid }) => findWorkload(facts, controllerUid)?.uid ?? [])
-  const { assumedTried: tried = new Set() } = facts
-  return uids.every((uid) => tried.has(uid)) ? tried : new Set([...tried, ...uids])
+  return new Set(moved.flatMap(({ controllerUid }) => findWorkload(facts, controllerUid)?.uid ?? []))
 }
 
 function renewedMember(facts: RunFacts, member: ClusterNode): ClusterNode {
