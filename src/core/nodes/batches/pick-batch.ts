@@ -156,9 +156,11 @@ function untriedFirst(facts: RunFacts, members: readonly ClusterNode[]): readonl
   const scores = members.length > 1 && hasTargetFor(facts, members.slice(0, 1)) ? trialScores(facts) : undefined
   if (!scores?.size) return members
   // Marked nodes still go first, and the operator's own node last.
-  const scoreOf = (one: ClusterNode): number => (rankOf(one) === ORDINARY ? (scores.get(one.name) ?? 0) : 0)
-  const isEarly = (one: ClusterNode): number => Number(rankOf(one) < ORDINARY)
-  return members.toSorted((a, b) => isEarly(b) - isEarly(a) || scoreOf(b) - scoreOf(a))
+  const scored = members.map((member) => {
+    const rank = rankOf(member)
+    return { member, early: Number(rank < ORDINARY), score: rank === ORDINARY ? (scores.get(member.name) ?? 0) : 0 }
+  })
+  return scored.sort((a, b) => b.early - a.early || b.score - a.score).map(({ member }) => member)
 }
 
 export const queuedNodes = ({ queue }: Work): ClusterNode[] => queue.flatMap(({ candidates }) => candidates)

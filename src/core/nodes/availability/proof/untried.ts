@@ -76,14 +76,20 @@ export function getsTrial(facts: RunFacts, workload: Workload): boolean {
 
 /** Returns true if one of the workload's pods has been on a target throughout a soak that has passed. */
 export const hasPassedTrial = (facts: RunFacts, { pods }: Workload): boolean =>
+  facts.lock.triedUntil !== undefined &&
   pods.some((pod) => isWitness(facts, pod) && arrivedAt(pod) <= momentOf(facts.lock.triedUntil, -1))
 
-/** Returns true for a workload whose trial is still due, unless it fails by itself or has a new revision. */
-export const isUntried = memoizePair((facts: RunFacts, workload: Workload): boolean => {
-  if (!hasTrials(facts) || facts.assumedTried?.has(workload.uid) || !getsTrial(facts, workload)) return false
+/** For a workload that gets a trial, returns true if that is still due. A workload that fails by itself or has a new revision needs none. */
+function isTrialDue(facts: RunFacts, workload: Workload): boolean {
+  if (facts.assumedTried?.has(workload.uid)) return false
   if (workloadRecords(facts.lock).get(workload.uid)?.flapping || isRevised(facts, workload)) return false
   return !hasPassedTrial(facts, workload)
-})
+}
+
+export const isUntried = memoizePair(
+  (facts: RunFacts, workload: Workload): boolean =>
+    hasTrials(facts) && getsTrial(facts, workload) && isTrialDue(facts, workload),
+)
 
 /** Returns the untried workloads of which the operation has moved pods. */
 export const movedUntried = memoize((facts: RunFacts): Workload[] =>
@@ -140,7 +146,7 @@ export const trialScores = memoize((facts: RunFacts): ReadonlyMap<string, number
       failedControllers.map((uid) => findWorkload(facts, uid)),
     ),
   )
-  for (const workload of cached.all.filter((one) => !facts.assumedTried?.has(one.uid) && isUntried(facts, one))) {
+  for (const workload of cached.all.filter((one) => isTrialDue(facts, one))) {
     const nodes = nodesOfPods(workload.pods)
     const weight = (failed.has(workload) ? MAX_PODS_OF_NODE : 1) + 1 / (nodes.length * MAX_PODS_OF_NODE)
     for (const node of nodes) scores.set(node, (scores.get(node) ?? 0) + weight)
