@@ -38,6 +38,7 @@ import {
   createCommandProvider,
 } from '../providers/command/command-provider.ts'
 import type { ClientAt } from '../providers/provider.ts'
+import { awaitCaches } from './await-caches.ts'
 import type { Caller } from './caller.ts'
 import { keepOwnerMark } from './node-marks.ts'
 import { mirrorFreezes, startPrivateHost } from './private-host.ts'
@@ -54,6 +55,7 @@ interface OperationRunnerOptions extends CommandProviderOptions {
   /** The run's lock, which has the freezes and the cancellation that people have requested. */
   readonly lock: { readonly requests: RunRequests }
   readonly hold: Caller['hold'] | undefined
+  readonly say: Caller['say']
   /** Starts the API server that stores the run's ManagedCluster and NodeOperation. Default: an in-memory server in this process. */
   readonly startHost?: typeof startPrivateHost | undefined
   readonly clock: Clock
@@ -65,7 +67,6 @@ const { namespace } = MAINTAINED_CLUSTER
 const STATUS_INTERVAL_MS = 200
 /** How often the record is saved for changes that can wait, such as a new message. */
 const COPY_INTERVAL_MS = 5_000
-const SYNC_POLL_MS = 50
 
 export class OperationRunner {
   readonly provider: CommandProvider
@@ -165,12 +166,7 @@ export class OperationRunner {
 
   async plan(signal: AbortSignal): Promise<RolloutPlan> {
     const { record } = this.#options.store
-    const session = await this.#deps.sessions.of(this.cluster)
-    // Wait for the caches here, because listing a large cluster takes longer than `plan` would wait by itself.
-    while (!session.isCurrent() && session.lastError() === undefined) {
-      await this.#deps.clock.after(SYNC_POLL_MS)
-      signal.throwIfAborted()
-    }
+    await awaitCaches(() => this.#deps.sessions.of(this.cluster), { ...this.#options, signal })
     this.#deps.providerLinks.of(this.cluster)?.machinesChanged()
     return await createClusterInsight(this.#deps).plan(this.cluster, {
       ...requestOf(record),

@@ -114,6 +114,7 @@ async function startRunner(
     ...run,
     ...cluster,
     hold: caller.hold,
+    say: caller.say,
     target: cluster.client,
     startHost: caller.virtual?.startHost,
     leftOut: untouchableNodes(nodes, await caller.surroundings()),

@@ -81,6 +81,10 @@ export class CacheSize {
     return this.#kinds.some(({ listing }) => listing !== undefined)
   }
 
+  get listedSoFar(): number {
+    return this.#kinds.reduce((sum, { listing }) => sum + (listing?.count ?? 0), 0)
+  }
+
   /**
    * Wraps a client for the informer of one kind, so that it trims and measures the objects that it lists and watches.
    * Each page is trimmed on arrival, so the untrimmed objects of a whole list are never in memory together.

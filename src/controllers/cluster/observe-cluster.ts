@@ -213,7 +213,9 @@ async function sessionOf(
 ): Promise<{ session?: ClusterSession; error?: string | undefined }> {
   try {
     const session = await deps.sessions.of(cluster)
-    return session.isCurrent() ? { session } : { error: session.lastError() }
+    if (session.isCurrent()) return { session }
+    const listing = session.listedSoFar() > 0 ? 'the objects of the cluster are still being listed' : undefined
+    return { error: session.lastError() ?? listing }
   } catch (error) {
     deps.log.warn({ ManagedCluster: cluster.metadata.name, err: error }, 'the API of the cluster cannot be reached')
     // Only a KubeError's message is passed on. A parser's message may quote the kubeconfig, which must not appear in a status.

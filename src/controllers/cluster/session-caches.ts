@@ -57,8 +57,10 @@ export interface SessionCaches extends Pick<FollowedClient, 'heardAt' | 'relist'
   readonly workloads: SchedulingReader['workloads']
   /** Reports whether the caches of nodes, pods, budgets and DaemonSets have synced and their watches are open. */
   isCurrent(): boolean
-  /** Returns why the caches are not in sync: the last list or watch error, or a message that a paginated list is still running. */
+  /** Returns the last list or watch error of a cache that is not in sync. */
   lastError(): string | undefined
+  /** Returns how many objects have arrived of the paginated lists that are still running. */
+  listedSoFar(): number
 }
 
 interface CachesOptions {
@@ -134,9 +136,8 @@ export function startSessionCaches(cachesOptions: CachesOptions): SessionCaches 
     relist: followed.relist,
     onLapse: followed.onLapse,
     isCurrent: () => required.every(inSync),
-    lastError: () =>
-      required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0] ??
-      (cachesOptions.size.isListing ? 'the objects of the cluster are still being listed' : undefined),
+    lastError: () => required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0],
+    listedSoFar: () => cachesOptions.size.listedSoFar,
     async scheduling(options) {
       isHeld = options.isHeld
       const pods = podsToPlanWith(watched.pods)

@@ -23,7 +23,7 @@ import { readRun } from '../run-store.ts'
 import { listPods, readMark, updateMark } from './mark-store.ts'
 
 export const TICK_MS = 5_000
-/** How long an answer may take, and how old the last one may be, before the cluster counts as silent. */
+/** How long an answer may take before the cluster counts as silent. */
 export const MAX_ANSWER_MS = 30_000
 /** How often the nodes and pods of a finished cluster are listed. Its checks run with every tick. */
 const LIST_MS = 15_000
@@ -75,7 +75,8 @@ export class ClusterWatch {
   readonly #checks: RunChecks
   readonly #signal: AbortSignal
   readonly #reads = createKeyedQueue()
-  #answeredAt: number
+  /** When the first reading began that has had no answer since. */
+  #askedAt: number | undefined
   #silence: string | undefined = 'it has not answered yet'
   #health: { readonly message: string | undefined; readonly since: number; readonly at: number } | undefined
   #ofNodes: { readonly message: string | undefined; readonly at: number } | undefined
@@ -88,12 +89,11 @@ export class ClusterWatch {
     this.#request = request
     this.#checks = new RunChecks({ caller, request }, request.options)
     this.#signal = caller.cancel
-    this.#answeredAt = cluster.clock.now()
   }
 
   get state(): Pick<ClusterState, 'context' | 'now' | 'silence' | 'mark' | 'freeze' | 'problem'> {
     const now = this.cluster.clock.now()
-    const silentMs = now - this.#answeredAt
+    const silentMs = now - (this.#askedAt ?? now)
     const message = this.#silence ?? (silentMs > MAX_ANSWER_MS ? 'a request is taking too long' : undefined)
     const silence = message === undefined ? undefined : { message, hasLasted: silentMs > MAX_OUTAGE_MS }
     const { mark, freeze } = this.reading ?? {}
@@ -104,9 +104,10 @@ export class ClusterWatch {
   refresh(): Promise<void> {
     return this.#reads.run('', () =>
       this.#attempt(async () => {
+        this.#askedAt ??= this.cluster.clock.now()
         this.reading = await readCluster(this.cluster, this.#request, this.#signal)
         this.id ??= await clusterId(this.cluster)
-        this.#answeredAt = this.cluster.clock.now()
+        this.#askedAt = undefined
         this.#silence = undefined
       }),
     )

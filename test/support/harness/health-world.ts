@@ -97,6 +97,7 @@ export function createHealthWorld(): HealthWorld {
       relist: () => undefined,
       onLapse: () => () => undefined,
       isCurrent: () => true,
+      listedSoFar: () => 0,
     },
     members: [aMember('w1'), aMember('w2')],
     facts: {},

@@ -6,6 +6,7 @@ import type { RunCheck } from '../../../src/core/maintain/checks.ts'
 import type { MaintainRequest } from '../../../src/core/maintain/maintain-request.ts'
 import { type CommandOutcome, type RunOptions, unfinishedCommands } from '../../../src/core/maintain/record.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { afterTimer, type Clock } from '../../../src/kube/clock.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import type { Log } from '../../../src/kube/log.ts'
@@ -26,6 +27,8 @@ export interface RunWorld {
   readonly api: FakeApiServer
   readonly clock: FakeClock
   readonly log: Log
+  /** Makes each list of all pods arrive one pod at a time, and each of these pages take so long. */
+  readonly podPageMs?: number
 }
 
 export interface VirtualRun {
@@ -46,6 +49,8 @@ export interface VirtualRun {
   readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type' | 'isHeartbeat'>[]
   /** Gets each request to a receiver, and returns its HTTP status. */
   readonly post?: (receiver: string, body: Stored) => number
+  /** Collects what the run says. */
+  readonly said?: string[]
   /** The run is cancelled as soon as this returns true. */
   readonly isCancelledWhen?: () => boolean
   /** The process is killed as soon as this returns true for the operation's status. */
@@ -89,12 +94,24 @@ export async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<Mai
   }
 }
 
+function withSlowPods<Client extends KubeClient>(client: Client, { clock, podPageMs }: RunWorld): Client {
+  if (podPageMs === undefined) return client
+  const lists = new Map<string, Stored>()
+  async function list(type: Stored, options: Stored = {}): Promise<Stored> {
+    if (type.plural !== 'pods' || options.fieldSelector || options.labelSelector)
+      return await client.list(type, options)
+    const { items, ...rest } = lists.get(options.continue) ?? (await client.list(type))
+    const token = items.length > 1 ? String(lists.size) : undefined
+    if (token) lists.set(token, { ...rest, items: items.slice(1) })
+    await clock.after(podPageMs!)
+    return { ...rest, items: items.slice(0, 1), continue: token }
+  }
+  return { ...client, list }
+}
+
 /** Returns what a process reaches the world through. Once `life` is aborted, no timer of it fires and no request of it arrives. */
-export function connect(
-  { api, clock, log }: RunWorld,
-  life: AbortSignal,
-  isSilent = () => false,
-): { cluster: RunCluster; log: Log } {
+export function connect(world: RunWorld, life: AbortSignal, isSilent = () => false): { cluster: RunCluster; log: Log } {
+  const { api, clock, log } = world
   const setTimer: Clock['setTimer'] = (ms, fn) => clock.setTimer(ms, () => life.aborted || fn())
   const client = () => ({
     ...api.client(() => {
@@ -114,7 +131,13 @@ export function connect(
   const after: Clock['after'] = (ms, signal) => afterTimer(setTimer, ms, signal)
   const ownClock = { now: () => clock.now(), monotonic: () => clock.monotonic(), setTimer, after }
   return {
-    cluster: { client: client(), clientAt: client as Stored, clock: ownClock, context: 'virtual', server: 'virtual' },
+    cluster: {
+      client: withSlowPods(client(), world),
+      clientAt: client as Stored,
+      clock: ownClock,
+      context: 'virtual',
+      server: 'virtual',
+    },
     log: own,
   }
 }
@@ -151,8 +174,9 @@ export function callerOf(
       },
     })),
     ...{ cancel: cancel.signal, kill: new AbortController().signal },
-    ...{ until: () => undefined, say: () => undefined, showCheck: () => undefined, keepReport: () => undefined },
+    ...{ until: () => undefined, showCheck: () => undefined, keepReport: () => undefined },
     surroundings: async () => ({ own: [], ownBootId: undefined, server: { host: 'virtual', addresses: [] } }),
+    say: (_kind, text) => run.said?.push(text),
     confirm: async () => undefined,
     causeOf: ({ message }) => message,
     async showPlan({ plan }) {
