@@ -2073,6 +2073,9 @@ spec:
                               withdrawn:
                                 description: Whether Kobe has put off this node's change and returns the node to service for now.
                                 type: boolean
+                              lends:
+                                description: Whether the node only gives up one pod to test the changed nodes, and is not changed itself.
+                                type: boolean
                               surplus:
                                 description: Whether this is a replacement node that Kobe removes again, because it failed or is not needed.
                                 type: boolean
@@ -2750,6 +2753,16 @@ spec:
                     proven:
                       description: "Whether the update is known to work: an evicted pod's replacement has stayed Ready on an updated node for `pace.soakTime`."
                       type: boolean
+                    lenders:
+                      description: The nodes that Kobe has asked for a pod to test the change with, outside of their own turn.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 3
+                      type: array
+                      items:
+                        description: Name of the node.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
                     trialSince:
                       description: When the first soak of the workloads that Kobe is testing began. The test is given up after `nodeTimeout`.
                       format: date-time

@@ -30,6 +30,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/after-a-stop',
   'nodes/bad-change',
   'nodes/blame',
+  'nodes/borrowed-pod',
   'nodes/cloudstack-api',
   'nodes/findings',
   'nodes/health-status',
@@ -55,9 +56,12 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
 ].map((name) => `test/integration/${name}.test.ts`)
 
 /** Those of them that the gate runs only if a change calls for them. */
-export const RUN_WHEN_CALLED_FOR: readonly string[] = ['kept-scenarios', 'safeguards', 'safeguards-wide'].map(
-  (name) => `test/integration/nodes/${name}.test.ts`,
-)
+export const RUN_WHEN_CALLED_FOR: readonly string[] = [
+  'borrowed-pod',
+  'kept-scenarios',
+  'safeguards',
+  'safeguards-wide',
+].map((name) => `test/integration/nodes/${name}.test.ts`)
 
 const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {
   'no request, write or volume is lost': [

@@ -10,6 +10,7 @@ import { recordAtNode } from '../controllers/node-operation/node-events.ts'
 import { type LastTurn, planLastTurns } from '../core/maintain/last-turn.ts'
 import { receiptsAfter } from '../core/maintain/receipts.ts'
 import type { CommandRecord, RunRecord } from '../core/maintain/record.ts'
+import { turnsOf } from '../core/nodes/state/node-progress.ts'
 import { momentOf } from '../core/nodes/state/run-facts.ts'
 import { note } from '../core/nodes/state/step.ts'
 import type { Clock } from '../kube/clock.ts'
@@ -35,12 +36,12 @@ export class TurnWriter {
   /** Notes when the nodes in progress began. It has to be called at least once during each turn. */
   noteStarts(): void {
     const { batch } = this.#store.record.cluster?.operation ?? {}
-    for (const { name, startedAt } of batch?.nodes ?? []) {
+    for (const { name, startedAt } of turnsOf(batch)) {
       const start = momentOf(startedAt ?? batch?.startedAt, 0)
       // The entry of a window's oldest node loses its own start, so only the first sight of a turn counts.
       if (!this.#current.has(name)) this.#starts.set(name, start)
     }
-    this.#current = new Set(batch?.nodes.map(({ name }) => name))
+    this.#current = new Set(turnsOf(batch).map(({ name }) => name))
   }
 
   /** @throws KubeError if a write fails, unless the cluster refuses it */

@@ -42,6 +42,7 @@ const BatchNodeSchema = object('One node of the batch.', {
     }),
   ),
   withdrawn: optional(flag("Whether Kobe has put off this node's change and returns the node to service for now.")),
+  lends: optional(flag('Whether the node only gives up one pod to test the changed nodes, and is not changed itself.')),
   surplus: optional(
     flag('Whether this is a replacement node that Kobe removes again, because it failed or is not needed.'),
   ),

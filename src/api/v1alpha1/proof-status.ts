@@ -44,6 +44,9 @@ const SuspicionSchema = object('Set when Kobe suspects that its update broke nod
   concluded: optional(flag('Whether `culprit` is final.')),
 })
 
+/** The most pods that are borrowed for one proof. If the scheduler keeps placing them elsewhere, more would only disrupt. */
+export const MAX_LOANS = 3
+
 /** The maximum number of taints that are recorded for one node. */
 export const MAX_TAINTS = 64
 
@@ -81,6 +84,11 @@ export const PROOF_FIELDS = {
     flag(
       "Whether the update is known to work: an evicted pod's replacement has stayed Ready on an updated node for `pace.soakTime`.",
     ),
+  ),
+  lenders: optional(
+    list('The nodes that Kobe has asked for a pod to test the change with, outside of their own turn.', nodeName, {
+      maxItems: MAX_LOANS,
+    }),
   ),
   trialSince: optional(
     timestamp(

@@ -15,7 +15,7 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CommandFacts, ListedMachine } from '../nodes/provider-facts.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { roleInTrial, whyHeldBack, whySetAside, withEarlierFailure } from './held-nodes.ts'
+import { asLender, roleInTrial, whyHeldBack, whySetAside, withEarlierFailure } from './held-nodes.ts'
 import { currentBootId, hasStrayReboot, idOf, isChosen, isNamesake, isRecreated, RECREATED } from './node-changes.ts'
 import {
   type CommandRecord,
@@ -177,7 +177,8 @@ export function stageOf(record: RunRecord, node: Node, circumstances: Circumstan
   const { name } = node.metadata
   const stage = ownStage(record, node, circumstances, now)
   const failure = failureOf(record, name)
-  if (failure === undefined && !isSkipped(record, name)) return withEarlierFailure(record, node, stage)
+  if (failure === undefined && !isSkipped(record, name))
+    return withEarlierFailure(record, node, whyLeftOut(circumstances, now) ? stage : asLender(record, stage))
   const command = omitUndefined<CommandFacts>({
     ...stage.command,
     leftOut: whySetAside(record, name) ?? stage.command.leftOut,
@@ -193,7 +194,7 @@ function ownStage(record: RunRecord, node: Node, circumstances: Circumstances, n
   if (!isChosen(record, name) || isNamesake(record, node) || (command && isWrittenOff(command)))
     return {
       state: 'Running',
-      command: { stage: 'NotChosen', ...roleInTrial(record, name, !whyLeftOut(circumstances, now)) },
+      command: { stage: 'NotChosen', ...roleInTrial(record, name) },
     }
   if (whySetAside(record, name) !== undefined)
     return { state: 'Running', command: { stage: 'Due', keepsCordon: command !== undefined && !isFinished(command) } }

@@ -37,15 +37,16 @@ export function withEarlierFailure<Stage extends { readonly command: CommandFact
   return { ...stage, command: { ...stage.command, isSetAside: true, ...(!hasReadyCondition(node) && { leftOut }) } }
 }
 
-/** Returns what a node that the run has not chosen has to do with its trials: it may be tried itself, or lend a pod. */
-export function roleInTrial(
-  record: RunRecord,
-  name: string,
-  mayBeDrained: boolean,
-): Pick<CommandFacts, 'earlier' | 'lendsPod'> {
-  const { unprovenBefore, provenParts, options } = record
-  return {
-    ...(unprovenBefore?.includes(name) && { earlier: provenParts === undefined ? 'Unproven' : 'Proven' }),
-    ...(options.needsProof && mayBeDrained && !isSkipped(record, name) && { lendsPod: true }),
-  }
+/** Says whether a node that the run has not chosen is on trial, because an earlier run has left it unproven. */
+export const roleInTrial = ({ unprovenBefore, provenParts }: RunRecord, name: string): Pick<CommandFacts, 'earlier'> =>
+  unprovenBefore?.includes(name) ? { earlier: provenParts === undefined ? 'Unproven' : 'Proven' } : {}
+
+/** Lets a node lend the trial pod, unless its own turn is under way. */
+export function asLender<Stage extends { readonly command: CommandFacts }>(
+  { options }: RunRecord,
+  stage: Stage,
+): Stage {
+  const { command } = stage
+  if (options.retirement || command.keepsCordon || !['NotChosen', 'Due', 'Done'].includes(command.stage)) return stage
+  return { ...stage, command: { ...command, lendsPod: options.needsProof ? 'UntilProven' : 'ForNextNode' } }
 }

@@ -9,6 +9,7 @@ import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
 import type { Suspicion } from '../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { after } from '../nodes/state/lifetimes.ts'
+import { turnsOf } from '../nodes/state/node-progress.ts'
 import { hasFailed, isRebootOverdue, mayStillRun } from './command-stage.ts'
 import { failuresOf, withFailures, withFirstFailure, withNextTurns } from './failures.ts'
 import { afterPart } from './lifetimes.ts'
@@ -139,7 +140,7 @@ function earlierGaps({ earlierGaps: earlier = [], operation }: RunRecord): reado
 export const nodesInProgress = (record: RunRecord): ReadonlySet<string> =>
   new Set(
     [
-      ...(record.cluster?.operation?.batch?.nodes ?? []).map(({ name }) => name),
+      ...turnsOf(record.cluster?.operation?.batch).map(({ name }) => name),
       ...unfinishedCommands(record).map(([name]) => name),
     ].filter((name) => isChosen(record, name) && !isSetAside(record, name)),
   )

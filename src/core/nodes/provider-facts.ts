@@ -36,8 +36,11 @@ export interface CommandFacts {
   readonly stage: 'NotChosen' | 'Due' | 'Running' | 'Failed' | 'Waiting' | 'Back' | 'Done'
   /** Whether the node must stay cordoned, because a command has started on it and it has not come back since. */
   readonly keepsCordon?: boolean
-  /** Set on a node that is not chosen, but may give up the trial pod if no chosen node is left to do so. It gets no command. */
-  readonly lendsPod?: boolean
+  /**
+   * Set on a node that may give up the trial pod outside of its own turn. It does so for a next node that has none, and
+   * with `UntilProven` also after the last node.
+   */
+  readonly lendsPod?: 'ForNextNode' | 'UntilProven'
   /** The user has asked to run the command for this node again. */
   readonly isRetried?: boolean
   /** The node was finished with other arguments, and gets its second turn after the nodes that have had none. */

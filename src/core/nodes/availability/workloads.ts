@@ -19,7 +19,6 @@ import { groupKeyOf } from '../../drain/pod-groups.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import type { ClusterNode } from '../model.ts'
-import { lendsPod } from '../state/command.ts'
 import { isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, momentOf, podsOn, type RunFacts } from '../state/run-facts.ts'
@@ -233,8 +232,7 @@ export const nodesStillUp = ({ batch, byName }: RunFacts): ClusterNode[] =>
   (batch?.nodes ?? []).flatMap((entry) => {
     const member = byName.get(entry.name)
     const stage = member?.machine?.command?.stage
-    const isUnchanged =
-      stage === undefined ? member?.node?.bootId === entry.bootId : stage === 'Due' || lendsPod(member)
+    const isUnchanged = stage === undefined ? member?.node?.bootId === entry.bootId : stage === 'Due' || entry.lends
     return member !== undefined && isUnchanged && !isStaying(entry) ? member : []
   })
 

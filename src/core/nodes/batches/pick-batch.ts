@@ -115,6 +115,8 @@ export interface BatchSelection {
   readonly message: string
   /** A key that is equal for the nodes that may be in progress together. It is absent if these nodes go by themselves. */
   readonly rank?: string | undefined
+  /** Set if the only member gives up the trial pod, and is not changed. */
+  readonly isLoan?: true
 }
 
 /**

@@ -25,6 +25,7 @@ import { obstacleRefusal } from '../replace/obstacles.ts'
 import { planReplace } from '../replace/plan-replace.ts'
 import { planRetirement } from '../retire/plan-retirement.ts'
 import { withGuardedTargets } from '../run/beside-autoscalers.ts'
+import { LOAN } from '../run/loan.ts'
 import { withUncordonsNamed } from '../run/lost-cordons.ts'
 import { withRoom } from '../run/make-room.ts'
 import { RESTART } from '../run/node-step.ts'
@@ -42,6 +43,7 @@ import { planScale } from '../scale/plan-scale.ts'
 import type { NodeAction } from '../state/action.ts'
 import { cancellation, isCancelled, withCancellation } from '../state/cancellation.ts'
 import { lockOf, setLock } from '../state/held-cluster.ts'
+import { lenderOf } from '../state/node-progress.ts'
 import { hasEnded, hasFinalizer, reasonOf } from '../state/operation.ts'
 import { end, fail } from '../state/outcome.ts'
 import { nodeDeadline, type RunFacts, runFacts } from '../state/run-facts.ts'
@@ -139,7 +141,7 @@ function planHeld(facts: RunFacts): Step {
 }
 
 const planInPlace = (facts: RunFacts): Step =>
-  facts.batch === undefined ? planNext(facts) : planBatch(facts, facts.batch, RESTART)
+  facts.batch === undefined ? planNext(facts) : planBatch(facts, facts.batch, lenderOf(facts.batch) ? LOAN : RESTART)
 
 const PLANNERS: Readonly<Record<Way, (facts: RunFacts) => Step>> = {
   Update: planInPlace,

@@ -61,6 +61,7 @@ export function noteOf({ entry, member, step, action, waits, change, done, gone 
   ]
   if (done) return [note(NodeReason.NodeDone, `${entry.name} is done`, 'Info', about)]
   if (gone) return say(NodeReason.NodeGone, 'deleted with its machine; continuing without it', 'Warning')
+  if (entry.lends && change?.skipped) return say(NodeReason.Uncordoning, change.skipped, 'Info')
   if (change?.failed !== undefined)
     return say(change.failed.reason as NodeReason, change.failed.message, levelOfEnd(member, change))
   if (change?.skipped !== undefined) return say(NodeReason.DrainSkipped, change.skipped, levelOfEnd(member, change))
@@ -114,5 +115,9 @@ export function summary(views: readonly StepView[]): string {
   const unreleased = views.find(({ entry, waits }) => entry.failed && waits)
   const waits =
     views.find(({ forPods }) => forPods)?.waits ?? (unreleased && `${unreleased.entry.name} waits: ${unreleased.waits}`)
-  return `${plural(views.length, 'node')} in progress: ${steps}${waits === undefined ? '' : `; ${waits}`}`
+  const lender = views.find(({ entry }) => entry.lends)?.entry.name
+  const state = lender
+    ? `${lender} lends a pod to test the change`
+    : `${plural(views.length, 'node')} in progress: ${steps}`
+  return `${state}${waits === undefined ? '' : `; ${waits}`}`
 }

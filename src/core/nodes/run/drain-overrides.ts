@@ -11,10 +11,12 @@ import { pendingTrial } from '../availability/proof/proof.ts'
 import { webhookOrder } from '../availability/webhook-order.ts'
 import { blockedPods } from '../batches/blocked-nodes.ts'
 import type { ClusterNode } from '../model.ts'
+import { lenderOf } from '../state/node-progress.ts'
 import { overridesOf } from '../state/overrides.ts'
-import { isForced, isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
+import { isForced, isServing, momentOf, podsOn, type RunFacts } from '../state/run-facts.ts'
 
 export function drainOverrides(facts: RunFacts, member: ClusterNode): Partial<DrainPolicy> | undefined {
+  if (lenderOf(facts.batch)) return undefined
   const retry = isRetry(facts, member) && !isForced(facts) ? { blockedFirst: true } : undefined
   // The pods that are likely to block are looked up only before the drain starts, because a drain keeps the settings with which it began.
   const blocked = member.drain === undefined && isServing(member) ? blockedPods(facts, member.name) : []
@@ -39,13 +41,17 @@ const isRetry = ({ lock, observed }: RunFacts, { name }: ClusterNode): boolean =
 export function successorWait(facts: RunFacts): SuccessorWait {
   const { awaitsSuccessors: isStored, successorsReadyAt } = facts.batch ?? {}
   const kept = new Set(keptPods(facts).keys())
+  const trial = pendingTrial(facts)?.metadata.uid
+  const lender = lenderOf(facts.batch)
+  // A lender gives up only the trial pod, although others would go ahead of it in a whole drain.
+  for (const { metadata } of lender ? podsOn(facts, lender) : []) if (metadata.uid !== trial) kept.add(metadata.uid)
   const { first, last } = webhookOrder(facts)
   const uidsOf = (pods: readonly TrimmedPod[]): Set<string> => new Set(pods.map(({ metadata }) => metadata.uid))
   return {
     kept,
     first: uidsOf(first),
     last: uidsOf(last),
-    trial: pendingTrial(facts)?.metadata.uid,
+    trial,
     reserved: facts.observed.placeholders && new Set(facts.observed.placeholders.keys()),
     until: isStored || awaitsSuccessors(facts) ? Number.POSITIVE_INFINITY : momentOf(successorsReadyAt, 0),
   }

@@ -102,7 +102,7 @@ export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | unde
   }
 }
 
-const reasonToStayUp = (facts: RunFacts): Problem | undefined =>
+export const reasonToStayUp = (facts: RunFacts): Problem | undefined =>
   proofProblem(facts, true) ??
   dueTrialProblem(facts) ??
   serviceSoakProblem(facts, 'Trial') ??

@@ -19,7 +19,6 @@ import { DEFAULT_REBOOT_TIMEOUT } from '../../../api/v1alpha1/provider-settings.
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { daemonsProblem } from '../availability/daemons.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
-import { trialPodOf } from '../availability/proof/trial-pod.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
@@ -33,7 +32,6 @@ import {
 } from '../neighbours/guards.ts'
 import type { CommandFacts, MachineFacts } from '../provider-facts.ts'
 import { type Guard, nodeFence, releaseNode } from '../state/action.ts'
-import { lendsPod } from '../state/command.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
 import { completedRestart, recordsThisRestart, restartIdOf } from '../state/restart.ts'
@@ -60,19 +58,14 @@ import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 export const cordon: Stage = (facts, member, entry) =>
   member.node && (beforeCordon(facts, member) ?? markAndCordon(facts, entry, member.node))
 
-const endLoan = (member: ClusterNode): NextStep | undefined =>
-  lendsPod(member) ? skipStep('it has only lent a pod for the trial, and gets no command') : undefined
-
 export const RESTART: Course = {
   column: 'Returns',
   before: [
     // A node of the batch can be left out after the batch has started, for example if the user resumes the run on that very node.
     (_facts, { machine }) => machine?.command?.leftOut && skipStep(machine.command.leftOut.message),
-    (facts, member) => (lendsPod(member) && (facts.lock.proven || !trialPodOf(facts)) ? endLoan(member) : undefined),
     (facts, member) => awaitMachine(facts, member, 'Claimed'),
     cordon,
     drainStep,
-    (_facts, member) => endLoan(member),
     (facts, member) => awaitMachine(facts, member, 'Draining'),
   ],
   commit,
@@ -155,7 +148,7 @@ export function markAndCordon(facts: RunFacts, entry: BatchNode, node: NodeFacts
  * comes first, so that a node that this step has cordoned always has it. A node that someone else has cordoned gets no
  * mark.
  */
-function takeNode(entry: BatchNode, node: NodeFacts, guards: readonly Guard[]): NextStep | undefined {
+export function takeNode(entry: BatchNode, node: NodeFacts, guards: readonly Guard[]): NextStep | undefined {
   if (node.cordon === 'foreign') {
     if (node.mark === undefined) return undefined
     return { step: 'Marking', action: releaseNode(node) }

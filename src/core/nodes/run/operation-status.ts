@@ -23,7 +23,7 @@ import { finalGaps } from '../gaps/report-gaps.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { isFailedReplacement, isLaunchedSince, predecessorOf, replacementRecordOf } from '../state/ledger.ts'
-import { isStaying } from '../state/node-progress.ts'
+import { isStaying, lenderOf, turnsOf } from '../state/node-progress.ts'
 import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { deadlineOf, hasMachine, type RunFacts } from '../state/run-facts.ts'
@@ -152,7 +152,7 @@ function countsOf(facts: RunFacts): OperationCounts {
   if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
   const work = workOf(facts)
   const { leftOut } = work
-  const entries = facts.batch?.nodes ?? []
+  const entries = turnsOf(facts.batch)
   // Nodes that are blamed for failing pods count as failed. New and staying nodes do not, because they are not part of
   // the work.
   const blamed = facts.profile.fate === 'Returns' ? blamedNodes(facts.lock) : []
@@ -164,7 +164,7 @@ function countsOf(facts: RunFacts): OperationCounts {
   const failed = failures.length + blamed.length + fallen
   const waiting = queuedNodes(work).filter(
     (member) =>
-      !facts.entries.has(member.name) &&
+      (!facts.entries.has(member.name) || lenderOf(facts.batch) === member.name) &&
       !facts.lock.suspicion?.nodes.includes(member.name) &&
       // A replacement and its predecessor in the batch count as one node.
       !facts.entries.has(replacementRecordOf(facts.observed, member)?.replaces ?? ''),

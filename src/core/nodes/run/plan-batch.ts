@@ -25,7 +25,15 @@ import { isStaying } from '../state/node-progress.ts'
 import { allOf, type Problem } from '../state/problem.ts'
 import { deadlineOf, isServing, isStopped, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.ts'
-import { failStep, isEnding, type NextStep, type StepView, withoutSkipping, withStep } from '../state/step-view.ts'
+import {
+  failStep,
+  isEnding,
+  type NextStep,
+  type StepView,
+  skipStep,
+  withoutSkipping,
+  withStep,
+} from '../state/step-view.ts'
 import { blamedNodes } from '../state/suspect.ts'
 import { uncheckedNotes } from './await-machine.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary, unconfirmedPodsNote } from './batch-report.ts'
@@ -44,9 +52,9 @@ export function planBatch(facts: RunFacts, batch: Batch, course: Course): Step {
   const pause = planned.some(({ beforeStop }) => beforeStop) ? pauses() : []
   const views = planned.map((view) => {
     const next = interrupted({ facts, course, views: planned, pause }, view)
-    return (
+    return sparingLender(
       next ??
-      held(withCause(givenUp(facts, view) ?? withDeadline(facts, course, view, pause), pauses, view), pause, supply)
+        held(withCause(givenUp(facts, view) ?? withDeadline(facts, course, view, pause), pauses, view), pause, supply),
     )
   })
   const pass: Pass = { facts, batch, course, supply, pause, views }
@@ -59,6 +67,10 @@ export function planBatch(facts: RunFacts, batch: Batch, course: Course): Step {
     act({ ...pass, views: withinBudget(facts, views) })
   )
 }
+
+/** A node that only lends a pod cannot fail. Whatever has ended its loan holds the next node too, if it matters. */
+const sparingLender = (view: StepView): StepView =>
+  view.entry.lends && view.change?.failed ? withStep(view, skipStep(view.change.failed.message)) : view
 
 const membersOf = (views: readonly StepView[]): ClusterNode[] => views.flatMap(({ member }) => member ?? [])
 
@@ -212,7 +224,7 @@ const notesOf = (pass: Pass): Note[] => [
 ]
 
 function shown({ batch, views, pause, supply }: Pass): Step {
-  const nodes = views.filter(({ gone }) => !gone).map(nodeOf)
+  const nodes = views.filter(({ gone, entry }) => !gone && !entry.lends).map(nodeOf)
   const [first] = pause
   if (first === undefined)
     return {

@@ -54,6 +54,7 @@ import {
 import { aboutNode, foreignCordonNotes, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { formerSettingsToStore } from './former-settings.ts'
 import { mustYield } from './interruptions.ts'
+import { changedBy, finalLoan, loanBefore } from './loan.ts'
 import { freezesOf, frozen, wait } from './wait.ts'
 
 /** The parts of planning between batches that differ among restarts, rotations and retirements. */
@@ -65,11 +66,11 @@ export interface Procedure {
 }
 
 export const IN_PLACE: Procedure = {
-  pick: pickBatch,
+  pick: (facts, work) => pickBatch(facts, work) ?? finalLoan(facts),
   start: (facts, pick) =>
     labelling(taintWaitingNodes(facts, queuedNodes(workOf(facts))), 'tainting the nodes that are still to go') ??
     awaitJobs(facts, pick) ??
-    claim(facts, pick),
+    claim(facts, loanBefore(facts, pick) ?? pick),
 }
 
 export function planNext(facts: RunFacts, procedure = IN_PLACE): Step {
@@ -136,7 +137,7 @@ function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (pick === undefined) return procedure.beforeSuccess?.(facts) ?? nothingLeft(facts, work, notes)
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, notes)
-  const problems = [...baking(facts), ...spent(pick), ...preflight(facts, pick.members)]
+  const problems = [...baking(facts), ...spent(pick), ...preflight(facts, changedBy(pick))]
   const next = problems.length > 0 ? wait(facts, problems) : begin(facts, procedure, pick)
   return { ...next, notes: [...notes, ...(next.notes ?? [])] }
 }
@@ -279,12 +280,18 @@ export function batchWith(facts: RunFacts, { group, members, rank }: BatchSelect
 }
 
 export function claim(facts: RunFacts, pick: BatchSelection): Step {
-  const batch = batchWith(facts, pick, pick.members.map(entryOf))
+  const { members, isLoan } = pick
+  const batch = batchWith(
+    facts,
+    pick,
+    members.map((member) => entryOf(member, isLoan)),
+  )
+  const lenders = isLoan && [...(facts.lock.lenders ?? []), ...members.map(({ name }) => name)]
   const { cluster } = facts.observed
   const status = omitUndefined<ManagedClusterStatus>({
     ...cluster.status,
     formerSettings: formerSettingsToStore(facts),
-    operation: { ...beforeBatch(facts, pick.members), batch },
+    operation: { ...beforeBatch(facts, changedBy(pick)), ...(lenders && { lenders }), batch },
   })
   return {
     actions: [setCluster(cluster, status)],
@@ -293,15 +300,16 @@ export function claim(facts: RunFacts, pick: BatchSelection): Step {
       ...foreignCordonNotes(pick.members.flatMap(({ node }) => node ?? [])),
     ],
     reason: NodeReason.BatchClaimed,
-    message: `next: ${named(pick.members)}`,
+    message: isLoan ? `${named(members)}: ${pick.message}` : `next: ${named(members)}`,
   }
 }
 
-function entryOf(member: ClusterNode): BatchNode {
+function entryOf(member: ClusterNode, lends: true | undefined): BatchNode {
   const { offering, affinityGroups } = restorable(member.machine?.settings ?? {})
   return omitUndefined({
     name: member.name,
     ...bootIdOf(member),
+    lends,
     machineId: member.machine?.id,
     before: omitUndefined<NodeSettings>({ offering, affinityGroups: affinityGroups?.slice() }),
   })

@@ -35,7 +35,7 @@ import { describeFall } from '../state/command.ts'
 import { setCluster, stateOf } from '../state/held-cluster.ts'
 import { owedHooks } from '../state/hooks.ts'
 import { type Ledger, settledLedger } from '../state/ledger.ts'
-import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
+import { hasRestarted, isHeld, neverWentDown, turnsOf } from '../state/node-progress.ts'
 import { endsBeforeWork } from '../state/operation.ts'
 import { missingData } from '../state/problem.ts'
 import { isProviderLost, isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
@@ -141,7 +141,7 @@ function unfinishedNodes(facts: RunFacts): NonNullable<Step['nodes']> {
   return [
     ...(profile.fate === 'Returns' ? blamedNodes(lock) : []).map((name) => row(name, 'Failed', lock.suspicion?.cause)),
     ...failedFallenNodes(facts).map((member) => row(member.name, 'Failed', describeFall([member]).message)),
-    ...(batch?.nodes ?? []).map(({ name, failed, skipped }) =>
+    ...turnsOf(batch).map(({ name, failed, skipped }) =>
       row(name, failed && !hasGivenWay(byName.get(name), failed) ? 'Failed' : 'Skipped', failed?.message ?? skipped),
     ),
     ...(lock.skipped ?? []).map(({ name, message }) => row(name, 'Skipped', message)),

@@ -14,7 +14,7 @@ import { isOfEarlierPart } from '../state/command.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import { hookNamespaces } from '../state/hooks.ts'
 import type { Ledger } from '../state/ledger.ts'
-import { isStaying } from '../state/node-progress.ts'
+import { isStaying, lenderOf } from '../state/node-progress.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { type Problem, storedAs } from '../state/problem.ts'
 import { deadlineOf, notDoneInTime, type RunFacts, turnStart } from '../state/run-facts.ts'
@@ -152,6 +152,9 @@ function write(facts: RunFacts, operation: OperationLock, ledger?: Ledger) {
 }
 
 function close({ facts, batch, course, views }: Pass): Write {
+  // A loan is no turn, so it skips no node, and counts neither for the bake time nor for the estimate.
+  if (lenderOf(batch))
+    return { actions: [write(facts, omitUndefined<OperationLock>({ ...facts.lock, batch: undefined }))], notes: [] }
   const lock = withProgress(facts, views.filter(hasLeft))
   const kept = views.filter((view) => !hasLeft(view))
   const failure = facts.profile.freezes ? undefined : failureOfNodes(kept)

@@ -23,7 +23,7 @@ export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean =>
 
 export const isNotChosen = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'NotChosen'
 
-export const lendsPod = (member: ClusterNode | undefined): boolean => member?.machine?.command?.lendsPod === true
+export const lendsPod = ({ machine }: ClusterNode) => machine?.command?.lendsPod
 
 /** Returns true if the node is selected for the run, and its command has not started yet. */
 export const isDue = ({ machine }: ClusterNode): boolean => machine?.command?.stage === 'Due'

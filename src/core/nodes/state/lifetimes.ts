@@ -25,7 +25,7 @@ const LIFETIMES = {
   ...lasting('Wait', 'holdSince', 'recoveryWaitSince'),
   ...lasting('Failure', 'outcome', 'freeze'),
   ...lasting('Proof', 'proven', 'soakingPod', 'soakUntil', 'soakCovers', 'trialSince', 'triedUntil', 'isUnchecked'),
-  ...lasting('Proof', 'serviceSoak', 'serviceFailures', 'serviceProven'),
+  ...lasting('Proof', 'serviceSoak', 'serviceFailures', 'serviceProven', 'lenders'),
   ...lasting('Targets', 'changed', 'failingSince', 'failingDaemons', 'suspicion'),
   ...lasting('Attempt', 'skipped', 'retriedSkipped', 'withdrawn', 'failures'),
   ...lasting('Operation', 'name', 'uid', 'type', 'startedAt', 'from', 'entered', 'wanted', 'scale', 'batch'),

@@ -1,4 +1,4 @@
-import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { differs, type RunFacts } from './run-facts.ts'
 import { isSuspect } from './suspect.ts'
@@ -29,6 +29,12 @@ export const isHeld = (node: NodeFacts): boolean =>
   (node.mark !== undefined ||
     node.cordon === 'ours' ||
     (node.guards?.loadBalancers === 'ours' && !node.guards.excludedFor))
+
+/** Returns the name of the node that only lends the trial pod, if the batch is such a loan. */
+export const lenderOf = (batch: Batch | undefined): string | undefined => batch?.nodes.find(({ lends }) => lends)?.name
+
+/** Returns the entries of the nodes that are having their turn. A lender has none, and may have had its own already. */
+export const turnsOf = (batch: Batch | undefined): BatchNode[] => batch?.nodes.filter(({ lends }) => !lends) ?? []
 
 /** Returns true if the node's turn has ended without its change, so that only its cleanup is left. */
 export const isStaying = ({ failed, skipped, withdrawn }: BatchNode): boolean =>

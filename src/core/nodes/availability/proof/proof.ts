@@ -6,7 +6,8 @@
  *
  * Each served or replicated workload then gets the same trial for itself (`untried.ts`), those of one batch side by side.
  *
- * If no pod fits on a target, or the successor is scheduled elsewhere, the batch goes on without a proof.
+ * If no pod fits on a target, or the successor is scheduled elsewhere, the batch goes on without a proof. Before a
+ * user's command, a batch without a trial pod borrows one (`run/loan.ts`).
  */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -75,19 +76,20 @@ export const lacksProof = (facts: RunFacts): boolean =>
   facts.spec.pace.canary !== 'Off' &&
   (testedTargets(facts).size > 0 || (facts.profile.fate === 'Removed' && checksTargets(facts)))
 
+/** Returns false for a node that an earlier change may have broken, or that is rolled back, because this change may repair it. */
+export const awaitsProof = (facts: RunFacts, member: ClusterNode): boolean =>
+  !isSuspect(member) &&
+  !isDamaged(facts, member) &&
+  !(facts.profile.launchesMachines && (isRolledBack(facts, member) || isFailedReplacement(facts.observed, member)))
+
 /**
  * Returns the batch's nodes that must wait until the change is proven. A node whose upgrade or removal has begun does
- * not wait, because it has to finish. Nor does a node that an earlier change may have broken, or that is rolled back,
- * because this change may repair it.
+ * not wait, because it has to finish.
  */
 export function nodesAwaitingProof(facts: RunFacts): ClusterNode[] {
   if (facts.lock.scale?.removingSince !== undefined) return []
-  const isMended = (member: ClusterNode): boolean =>
-    isSuspect(member) ||
-    isDamaged(facts, member) ||
-    (facts.profile.launchesMachines && (isRolledBack(facts, member) || isFailedReplacement(facts.observed, member)))
   return [...leavingNodes(facts).values()].filter(
-    (member) => facts.entries.get(member.name)?.upgrade === undefined && !isMended(member),
+    (member) => facts.entries.get(member.name)?.upgrade === undefined && awaitsProof(facts, member),
   )
 }
 

@@ -3,16 +3,19 @@
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import type { Batch } from '../../../../api/v1alpha1/batch-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
+import { budgetState } from '../../../drain/budgets.ts'
 import { needsNewPlace } from '../../../drain/filters.ts'
 import type { BlockCause } from '../../../drain/model.ts'
 import { isCritical, podName, toleratesCordon } from '../../../drain/pod.ts'
+import type { ClusterNode } from '../../model.ts'
 import type { Problem } from '../../state/problem.ts'
-import { isForced, type RunFacts } from '../../state/run-facts.ts'
+import { isForced, podsOn, type RunFacts } from '../../state/run-facts.ts'
 import { keptPods } from '../index.ts'
 import { hasMembers } from '../members.ts'
 import { isFlapping } from '../pod-health.ts'
+import { optsIn } from '../start-first.ts'
 import { type WorkloadHealth, workloadHealth } from '../workload-health.ts'
-import { leavingWorkloads, nodeNameOf } from '../workloads.ts'
+import { budgetsCovering, leavingWorkloads, nodeNameOf, type Workload, workloadOfPod } from '../workloads.ts'
 import { hasPodsWaitingForBatch, lacksProof, nodesAwaitingProof, pendingTrial } from './proof.ts'
 import { fitsOnTarget } from './untried.ts'
 
@@ -43,6 +46,31 @@ const canGoFirst = (facts: RunFacts, pod: TrimmedPod): boolean =>
  */
 const riskOf = ({ workload, ready }: WorkloadHealth): number => (ready.length < 2 ? 2 : Number(hasMembers(workload)))
 
+/** Returns the pods of these workloads that could leave these nodes first, those with the lowest risk ahead. */
+const trialCandidates = (facts: RunFacts, workloads: readonly Workload[], from: ReadonlySet<string>) =>
+  workloads
+    .map((workload) => workloadHealth(facts, workload))
+    // Workloads that already have an unready pod are skipped, because the failure of another would say nothing about its node.
+    .filter(({ mayBlock, unready }) => mayBlock && unready.length === 0)
+    .sort((a, b) => riskOf(a) - riskOf(b))
+    .flatMap(({ workload, ready }) =>
+      ready
+        .filter((pod) => from.has(nodeNameOf(pod)) && canGoFirst(facts, pod))
+        .map((pod) => ({ pod, workload, isOutage: ready.length < 2 })),
+    )
+
+/** Returns the trial pod that a node would probably give if it were drained next. A closed budget or a rolling update would keep a pod. */
+export function foreseenTrial(facts: RunFacts, { name }: ClusterNode): { readonly isOutage: boolean } | undefined {
+  if (isForced(facts)) return undefined
+  const workloads = new Set(podsOn(facts, name).flatMap((pod) => workloadOfPod(facts, pod) ?? []))
+  return trialCandidates(facts, [...workloads], new Set([name])).find(
+    ({ pod, workload }) =>
+      !optsIn(facts, workload) &&
+      budgetsCovering(facts, pod).every((budget) => budgetState(budget) === 'open') &&
+      fitsOnTarget(facts, pod),
+  )
+}
+
 /** Returns the trial pod to store in `batch.trial` before pods are evicted, or undefined if no pod is suitable. */
 export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const { scheduling } = facts.observed
@@ -51,14 +79,7 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const isEvicted = stored !== undefined && (pending === undefined || STOPPING.includes(causeOf(facts, pending)))
   if (scheduling === undefined || isEvicted || !lacksProof(facts) || isForced(facts)) return stored
   const from = new Set(nodesAwaitingProof(facts).map(({ name }) => name))
-  const candidates = leavingWorkloads(facts)
-    .map((workload) => workloadHealth(facts, workload))
-    // Workloads that already have an unready pod are skipped, because the failure of another would say nothing about its node.
-    .filter(({ mayBlock, unready }) => mayBlock && unready.length === 0)
-    .sort((a, b) => riskOf(a) - riskOf(b))
-    .flatMap(({ workload, ready }) =>
-      ready.filter((pod) => from.has(nodeNameOf(pod)) && canGoFirst(facts, pod)).map((pod) => ({ pod, workload })),
-    )
+  const candidates = trialCandidates(facts, leavingWorkloads(facts), from)
   const chosen =
     candidates.find(({ pod }) => pod === pending) ??
     candidates.find(({ pod }) => fitsOnTarget(facts, pod)) ??
