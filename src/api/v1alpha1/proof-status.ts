@@ -17,6 +17,20 @@ const SuspicionSchema = object('Set when Kobe suspects that its update broke nod
   ),
   nodes: list('The nodes that the change seems to have broken.', nodeName, LIMIT),
   controllers: uids('The controllers of the pods that Kobe moves off the suspect nodes.'),
+  failures: optional(
+    list(
+      'Which controllers have had failing pods on each suspect node.',
+      object('One node.', { name: nodeName, controllers: uids('The controllers of its failing pods.') }),
+      LIMIT,
+    ),
+  ),
+  cleared: optional(
+    list(
+      'The nodes that are no longer suspect, because their failing pods fail on unchanged nodes too.',
+      nodeName,
+      LIMIT,
+    ),
+  ),
   cause: text('What failed, and how.', { maxLength: 512 }),
   pods: optional(count('How many pods had moved to the suspect nodes when a `Service` health check failed.')),
   movedAt: optional(

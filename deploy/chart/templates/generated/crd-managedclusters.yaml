@@ -2961,6 +2961,43 @@ spec:
                             minLength: 1
                             maxLength: 64
                             type: string
+                        failures:
+                          description: Which controllers have had failing pods on each suspect node.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: One node.
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the node.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                              controllers:
+                                description: The controllers of its failing pods.
+                                x-kubernetes-list-type: atomic
+                                maxItems: 500
+                                type: array
+                                items:
+                                  description: Its UID.
+                                  minLength: 1
+                                  maxLength: 64
+                                  type: string
+                            required:
+                              - name
+                              - controllers
+                        cleared:
+                          description: The nodes that are no longer suspect, because their failing pods fail on unchanged nodes too.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: Name of the node.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
                         cause:
                           description: What failed, and how.
                           maxLength: 512

@@ -4,6 +4,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Suspicion } from '../../../api/v1alpha1/proof-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { controllerKey } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { secondsBeforeCrash } from '../availability/pod-health.ts'
 import { unreadySuccessors } from '../availability/proof/moved-pods.ts'
@@ -13,7 +14,7 @@ import { shortfall, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nodeNameOf } from '../availability/workloads.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { momentOf, nodeDeadline, type RunFacts } from '../state/run-facts.ts'
-import { PATIENCE_MS } from './suspicion.ts'
+import { PATIENCE_MS, unique } from './suspicion.ts'
 
 /**
  * The minimum time for which the verdict on nodes or workloads must stay the same, unless the test times out or is
@@ -33,6 +34,41 @@ export function longestRun(pods: readonly TrimmedPod[], known = 0): Pick<Suspici
   return seconds === 0 ? {} : { crashedAfterSeconds: seconds }
 }
 
+/** Returns the field of a suspicion that says whose pods have failed on which node, with these pods added. */
+export function failuresWith(
+  pods: readonly TrimmedPod[],
+  known: Suspicion['failures'] = [],
+): Pick<Suspicion, 'failures'> {
+  const byNode = Map.groupBy(pods, nodeNameOf)
+  const stored = new Map(known.map(({ name, controllers }) => [name, controllers]))
+  const failures = unique([...stored.keys(), ...byNode.keys()]).map((name) => ({
+    name,
+    controllers: unique([...(stored.get(name) ?? []), ...(byNode.get(name) ?? []).map(controllerKey)]),
+  }))
+  return { failures }
+}
+
+/** Returns the controllers whose pods also fail outside of the nodes in doubt. A pod that is only unready counts once the test is overdue. */
+function failingElsewhere(facts: RunFacts, suspicion: Suspicion, isOverdue: boolean): string[] {
+  const inDoubt = suspicion.lacksUnchangedNode ? new Set(suspicion.nodes) : testedTargets(facts)
+  return suspicion.controllers.filter((uid) =>
+    unreadySuccessors(facts, uid)[isOverdue ? 'unready' : 'failing'].some((pod) => !inDoubt.has(nodeNameOf(pod))),
+  )
+}
+
+/**
+ * Clears the nodes against which there is only a pod that fails wherever it runs. Another workload's failure on another
+ * node would otherwise keep them cordoned.
+ */
+function withoutSoundNodes(facts: RunFacts, suspicion: Suspicion, isOverdue: boolean): Suspicion {
+  const broken = failingElsewhere(facts, suspicion, isOverdue)
+  const cleared = (suspicion.failures ?? []).flatMap(({ name, controllers }) =>
+    controllers.every((uid) => broken.includes(uid)) ? name : [],
+  )
+  const nodes = suspicion.nodes.filter((name) => !cleared.includes(name))
+  return cleared.length === 0 || nodes.length === 0 ? suspicion : { ...suspicion, nodes, cleared }
+}
+
 /**
  * Returns `Workloads` if every affected workload also fails on unchanged nodes, `Unclear` if it could be tried only
  * on other changed ones and fails there, and otherwise `Nodes`. Returns
@@ -40,10 +76,6 @@ export function longestRun(pods: readonly TrimmedPod[], known = 0): Pick<Suspici
  */
 function culpritOf(facts: RunFacts, suspicion: Suspicion, isOverdue: boolean): Suspicion['culprit'] {
   const { controllers, nodes, lacksUnchangedNode } = suspicion
-  const failsElsewhere = (uid: string): boolean =>
-    unreadySuccessors(facts, uid)[isOverdue ? 'unready' : 'failing'].some(
-      (pod) => !(lacksUnchangedNode ? new Set(nodes) : testedTargets(facts)).has(nodeNameOf(pod)),
-    )
   const isOnItsWay = (uid: string): boolean => {
     const workload = findWorkload(facts, uid)
     const { unready, failing } = unreadySuccessors(facts, uid)
@@ -55,7 +87,8 @@ function culpritOf(facts: RunFacts, suspicion: Suspicion, isOverdue: boolean): S
       shortfall(health, health.baseline, (pod) => stuck.includes(pod) || schedulingFailureOf(pod) !== undefined) > 0
     )
   }
-  if (controllers.every(failsElsewhere)) return lacksUnchangedNode ? 'Unclear' : 'Workloads'
+  if (failingElsewhere(facts, suspicion, isOverdue).length === controllers.length)
+    return lacksUnchangedNode ? 'Unclear' : 'Workloads'
   return !isOverdue && controllers.some(isOnItsWay) ? undefined : 'Nodes'
 }
 
@@ -68,7 +101,9 @@ export function withCulprit(facts: RunFacts, suspicion: Suspicion): Suspicion {
   const usualMs = Math.min(PATIENCE_MS, Math.max(MIN_FINDING_MS, soakMs(facts)))
   const outlastMs = culprit === 'Nodes' ? (suspicion.crashedAfterSeconds ?? 0) * 1000 * OUTLAST_FACTOR : 0
   const hasLasted = culprit !== undefined && now - since >= Math.max(usualMs, outlastMs)
-  if (hasLasted || isOverdue || isCancelled(observed))
-    return { ...suspicion, culprit: culprit ?? 'Nodes', concluded: true }
+  if (hasLasted || isOverdue || isCancelled(observed)) {
+    const final: Suspicion = { ...suspicion, culprit: culprit ?? 'Nodes', concluded: true }
+    return final.culprit === 'Nodes' ? withoutSoundNodes(facts, final, isOverdue) : final
+  }
   return omitUndefined<Suspicion>({ ...suspicion, culprit, culpritSince: culprit && formatTimestamp(since) })
 }

@@ -45,7 +45,7 @@ import { truncate } from '../state/step-view.ts'
 import { cordonAsSuspect, forgetUncordoned, suspectNode } from '../state/suspect.ts'
 import { closeSpares } from './beside-autoscalers.ts'
 import { reopenChosenNodes } from './chosen-nodes.ts'
-import { longestRun, withCulprit } from './culprit.ts'
+import { failuresWith, longestRun, withCulprit } from './culprit.ts'
 import { type Ending, isBatchOverdue, suspectForOwnFault } from './node-faults.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
@@ -138,6 +138,7 @@ function suspectForPods(facts: RunFacts, ending: Ending): Step | undefined {
   return storeSuspicion(facts, {
     ...(mayNeedDrainedPods && { waitUntil: formatTimestamp(facts.now + BACK_OFF_MS) }),
     ...longestRun(pods),
+    ...failuresWith(pods),
     nodes: unique(pods.map(nodeNameOf)),
     controllers: unique(pods.map(controllerKey)),
     cause: truncate(describeUnready(facts, pods)),
@@ -169,6 +170,8 @@ function widened(facts: RunFacts, suspicion: Suspicion): Suspicion {
   return {
     ...suspicion,
     ...longestRun(pods, suspicion.crashedAfterSeconds),
+    // A suspicion of an earlier release does not say why its nodes are in doubt, so none of them can be cleared.
+    ...(suspicion.failures && failuresWith(pods, suspicion.failures)),
     nodes,
     controllers: unique([...suspicion.controllers, ...pods.map(controllerKey)]),
     movingSince,
@@ -225,7 +228,7 @@ function exclusion(facts: RunFacts, node: NodeFacts): NodeAction[] {
   return isNeeded ? [] : [excludeUntilUncordoned(node) ?? []].flat()
 }
 
-function problemOfSuspects(facts: RunFacts, { cause, nodes }: Suspicion): Problem {
+function problemOfSuspects(facts: RunFacts, { cause, nodes, cleared }: Suspicion): Problem {
   // A frozen operation has no result yet, whose first line would name the suspect nodes.
   const headline = facts.profile.freezes
     ? [
@@ -234,9 +237,10 @@ function problemOfSuspects(facts: RunFacts, { cause, nodes }: Suspicion): Proble
         ...sameChange(facts),
       ]
     : []
+  const sound = cleared ? [`Not suspect, because their failing pods fail on other nodes too: ${named(cleared)}`] : []
   return {
     reason: lateOutage(facts.observed)?.reason ?? NodeReason.NodeSuspect,
-    message: [...headline, cause].join('. '),
+    message: [...headline, cause, ...sound].join('. '),
   }
 }
 
@@ -272,7 +276,9 @@ function problemOf(facts: RunFacts, suspicion: Suspicion): Problem {
 function conclude(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const problem = problemOf(facts, suspicion)
   const writes = suspectedNodes(facts, suspicion).flatMap((node) => lastWrite(facts, suspicion, node))
-  const actions = withoutRefused(facts, [...writes, ...closeSpares(facts)])
+  const cleared = (suspicion.cleared ?? []).flatMap((name) => facts.byName.get(name)?.node ?? [])
+  const uncordons = cleared.filter(({ suspect }) => suspect === 'Cordoned').map((node) => suspectNode(node, 'Uncordon'))
+  const actions = withoutRefused(facts, [...writes, ...uncordons, ...closeSpares(facts)])
   if (actions.length > 0) return { ...problem, actions }
   return endingOf(facts.lock) === undefined ? giveUp(facts, problem) : undefined
 }
