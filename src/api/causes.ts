@@ -169,8 +169,8 @@ const REMEDIES: Readonly<Record<string, Advice>> = {
   },
 }
 
-/** What has made a drain fail: a cause for which pods remain, or that the node itself is down. */
-export type Obstacle = DrainCause['reason'] | 'NodeDown'
+/** What has made a drain fail: a cause for which pods remain, that the node itself is down, or that another node's cordon keeps a budget closed. */
+export type Obstacle = DrainCause['reason'] | 'NodeDown' | 'ForeignCordon'
 
 const OPEN_THE_BUDGET = 'relax that budget, or make more of its pods Ready'
 const ASK_THE_WEBHOOK = "find out from the webhook's answer why it denies the eviction"
@@ -179,6 +179,7 @@ const CHECK_THE_SERVER = 'check the API server, and the webhooks that it calls f
 /** The remedies of a drain that has failed. */
 const DRAIN_REMEDIES: Readonly<Record<Obstacle, Advice>> = {
   NodeDown: 'bring back the node that is down, because its pods cannot leave it until then',
+  ForeignCordon: 'ask whoever has cordoned the node that the Pending pod needs, and uncordon it when they are done',
   Unmanaged: 'move the pods that have no controller, or let Kobe delete them',
   EmptyDir: 'move the pods that have such data, or let Kobe delete it',
   LongGracePeriod: RAISE_THE_LIMITS,

@@ -7,9 +7,8 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { createKeyedQueue, type KeyedQueue } from '../../base/keyed-queue.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { ObstacleFacts } from '../../core/nodes/model.ts'
 import { factsOf, planRollout, type RolloutObserved, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
-import type { ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
+import type { ObstacleFacts, ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
 import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
 import type {
   ClusterInsight,

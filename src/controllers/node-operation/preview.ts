@@ -6,9 +6,9 @@ import { isMemberBudget } from '../../core/drain/member-budgets.ts'
 import { type Finding, type FindingKind, previewDrainInSteps } from '../../core/drain/preview.ts'
 import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial.ts'
 import { staysThroughRollback } from '../../core/nodes/availability/records/damage.ts'
-import { optedInWorkloads, startsFirst } from '../../core/nodes/availability/start-first.ts'
+import { optedInWorkloads } from '../../core/nodes/availability/start-first.ts'
 import { allWorkloads } from '../../core/nodes/availability/workloads.ts'
-import { heldFindings } from '../../core/nodes/batches/blocked-nodes.ts'
+import { heldFindings, previewRules } from '../../core/nodes/batches/blocked-nodes.ts'
 import { queuedNodes, workOf } from '../../core/nodes/batches/pick-batch.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
 import { placementsOf } from '../../core/nodes/limits/room.ts'
@@ -66,7 +66,7 @@ export async function previewDrains(
       leases,
       daemonSets: namesOf(session.daemonSets.list()),
       policy: { ...drainPolicyOf(facts.observed), ...forcedAfter(operation.spec) },
-      startsFirst: (pod) => startsFirst(facts, pod),
+      ...previewRules(facts),
     },
     clock.now(),
   )

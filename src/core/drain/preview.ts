@@ -84,6 +84,8 @@ export interface PreviewInput {
   readonly leases?: readonly ClusterLease[]
   /** Whether the pod is replaced by a rolling update instead of being evicted. */
   readonly startsFirst?: (pod: TrimmedPod) => boolean
+  /** Returns what to do about the budget of this name, if it is closed because of somebody else's cordon. */
+  readonly cordonAdvice?: (budget: string) => string | undefined
 }
 
 export interface NodePreview {
@@ -233,7 +235,10 @@ function budgetAdvice(budget: DisruptionBudget, pod: TrimmedPod, input: PreviewC
         : '')
     )
   const unready = input.unready.get(budget) ?? []
-  return `its pods are not all healthy${unready.length === 0 ? '' : `, so repair ${someOf(unready)}`}`
+  return (
+    input.cordonAdvice?.(budgetName(budget)) ??
+    `its pods are not all healthy${unready.length === 0 ? '' : `, so repair ${someOf(unready)}`}`
+  )
 }
 
 function isBlocking(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): boolean {

@@ -13,7 +13,7 @@ import type { Offer } from '../../api/v1alpha1/node-offer.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
 import type { WatchedNode } from '../../api/v1alpha1/proof-status.ts'
-import type { BlockCause, DrainPlan } from '../drain/model.ts'
+import type { Blocker, DrainPlan } from '../drain/model.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
 import type { HookFacts } from './hook-facts.ts'
 import type {
@@ -21,7 +21,7 @@ import type {
   CommandFacts,
   MachineFacts,
   MachineFailure,
-  ProviderObstacle,
+  ObstacleFacts,
   ProviderProblems,
   ScalingGroupFacts,
 } from './provider-facts.ts'
@@ -136,7 +136,7 @@ export interface DrainFacts {
   readonly actions?: readonly unknown[]
   readonly forced?: DrainPlan['forced']
   readonly awaitsRoom?: DrainPlan['awaitsRoom']
-  readonly blockers?: readonly { readonly cause: BlockCause; readonly pods?: readonly string[] }[]
+  readonly blockers?: readonly (Pick<Blocker, 'cause'> & Partial<Blocker>)[]
   /** The `namespace/name` of each pod that was recreated on the cordoned node and stays there. */
   readonly returned?: readonly string[]
 }
@@ -294,22 +294,14 @@ export interface ClusterFacts {
   readonly refusedRestarts?: ReadonlyMap<string, string> | undefined
 }
 
-/**
- * The obstacles that a provider reports: what its cloud would refuse or undo if machines were replaced. Both fields are
- * absent if the provider was not asked, as while a batch runs, or has no check for obstacles.
- */
-export interface ObstacleFacts {
-  readonly obstacles?: readonly ProviderObstacle[]
-  /** The reason why `obstacles` could not be read. */
-  readonly obstaclesError?: string
-}
-
 export interface NodesObserved extends ClusterFacts, ObstacleFacts, HookFacts, RoomFacts {
   readonly cluster: ManagedCluster
   readonly operation: NodeOperation
   readonly freezes: readonly Freeze[]
   /** The outages of workloads during the operation so far. The planner only reports them, and decides nothing from them. */
   readonly gaps?: GapRecord | undefined
+  /** The planned nodes that are not done. The planner only reports those of them that were deleted. */
+  readonly toGo?: readonly string[] | undefined
   /**
    * The pods that the scheduler has recently preempted, in their state before that. They are remembered because they
    * may be gone within a second.

@@ -291,3 +291,13 @@ export interface ProviderObstacle {
 
 /** The provider's objections to settings, by the name of the node group that has those settings. */
 export type ProviderProblems = ReadonlyMap<string, readonly ProviderProblem[]>
+
+/**
+ * The obstacles that a provider reports: what its cloud would refuse or undo if machines were replaced. Both fields are
+ * absent if the provider was not asked, as while a batch runs, or has no check for obstacles.
+ */
+export interface ObstacleFacts {
+  readonly obstacles?: readonly ProviderObstacle[]
+  /** The reason why `obstacles` could not be read. */
+  readonly obstaclesError?: string
+}

@@ -11,14 +11,17 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoizePair } from '../../../base/memoize.ts'
 import { budgetName, budgetState } from '../../drain/budgets.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
-import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
 import { isForced, podsOn, type RunFacts } from '../state/run-facts.ts'
+import { hasForeignCordon } from '../state/step.ts'
+import { unsettledPods } from './evicted-pods.ts'
 import { isUnready } from './pod-health.ts'
 import { startsFirst } from './start-first.ts'
 import { budgetsCovering, isReadyPod, nodeNameOf } from './workloads.ts'
@@ -99,3 +102,25 @@ export function closedDuringDrain(facts: RunFacts, pod: TrimmedPod): Problem | u
   const budget = closedOver(facts, pod).find((one) => budgetState(one) === 'never')
   return budget && drainPolicyOf(facts.observed).maxTimeoutMs ? problemOf(budget, pod) : undefined
 }
+
+/** The most Pending pods of one budget for which Kobe looks for a cordoned node. Each search checks every node. */
+const MAX_JUDGED_PODS = 5
+
+/**
+ * Returns advice if a pod of the budget is Pending only because somebody else has cordoned a node. The budget then does
+ * its job, and relaxing it would take down the pods that are left.
+ */
+export const cordonAdvice = memoizePair((facts: RunFacts, name: string): string | undefined => {
+  const { scheduling, members } = facts.observed
+  const uncordoned = new Set(members.flatMap((one) => (hasForeignCordon(one.node) ? one.name : [])))
+  if (scheduling === undefined || uncordoned.size === 0) return undefined
+  const pending = unsettledPods(facts).filter(
+    (pod) => schedulingFailureOf(pod) && budgetsCovering(facts, pod).some((budget) => budgetName(budget) === name),
+  )
+  for (const pod of pending.slice(0, MAX_JUDGED_PODS)) {
+    const { to = '' } = judgePod(scheduling, pod, { uncordoned })
+    if (uncordoned.has(to) && judgePod(scheduling, pod).verdict === 'DoesNotFit')
+      return `${podName(pod)} is Pending because somebody else has cordoned ${to}, so run \`kubectl uncordon ${to}\` once they are done`
+  }
+  return undefined
+})

@@ -9,11 +9,11 @@ import { memoize } from '../../../base/memoize.ts'
 import { budgetFailure, budgetName, budgetState } from '../../drain/budgets.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { belongsToNode, hasEmptyDir, podName, podsByController } from '../../drain/pod.ts'
-import { type Finding, previewDrain } from '../../drain/preview.ts'
+import { type Finding, type PreviewInput, previewDrain } from '../../drain/preview.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/blocking-pods.ts'
-import { isAwaitedBudget } from '../availability/closed-budgets.ts'
+import { cordonAdvice, isAwaitedBudget } from '../availability/closed-budgets.ts'
 import { doomedDaemons } from '../availability/daemons.ts'
 import { unsettledPods } from '../availability/evicted-pods.ts'
 import { hasMembers, isPrimary } from '../availability/members.ts'
@@ -84,6 +84,12 @@ export const blockedPods = (facts: RunFacts, name: string): string[] =>
     node === name && (blocks || kind === 'ZeroBudget') ? pods : [],
   )
 
+/** Returns what the preview of a drain has to know from the operation. */
+export const previewRules = (facts: RunFacts): Pick<PreviewInput, 'startsFirst' | 'cordonAdvice'> => ({
+  startsFirst: (pod) => startsFirst(facts, pod),
+  cordonAdvice: (budget) => cordonAdvice(facts, budget),
+})
+
 function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFacts): Finding[] {
   const policy = drainPolicyOf(facts.observed)
   // The drain preview is costly, so it runs only for pods without a controller and for controllers that have a suspect
@@ -100,7 +106,7 @@ function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFac
   const pods = [...podsByController(all)].flatMap(([uid, own]) => (!uid || samples(own).some(isSuspect) ? own : []))
   const nodes = [...new Set(pods.map(nodeNameOf))]
   const input = { nodes, pods, budgets, policy, daemonSets: undefined }
-  const previews = previewDrain({ ...input, startsFirst: (pod) => startsFirst(facts, pod) }, facts.now)
+  const previews = previewDrain({ ...input, ...previewRules(facts) }, facts.now)
   // A closed budget counts only if one of its pods really is unscheduled or unready, because the budget's status lags
   // behind a pod that has just become Ready.
   const isShort = (name: string): boolean =>

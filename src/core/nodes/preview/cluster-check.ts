@@ -16,10 +16,9 @@ import { servicesOf } from '../../drain/services.ts'
 import { hostFoldersOf } from '../../placement/host-folders.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { unclaimedVolumesOn } from '../../placement/only-copies.ts'
-import { startsFirst } from '../availability/start-first.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
 import { nameWithKind, nodeNameOf } from '../availability/workloads.ts'
-import { heldFindings } from '../batches/blocked-nodes.ts'
+import { heldFindings, previewRules } from '../batches/blocked-nodes.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { selectionRefusal } from '../cluster/selection.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
@@ -188,10 +187,7 @@ const NOT_READY = {
 function drainFindings(facts: RunFacts, { pods, budgets, daemonSets }: SchedulingFacts, nodes: readonly string[]) {
   const input = { nodes, pods, budgets, policy: drainPolicyOf(facts.observed) }
   const names = new Set(daemonSets.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`))
-  const previews = previewDrain(
-    { ...input, daemonSets: names, startsFirst: (pod) => startsFirst(facts, pod) },
-    facts.now,
-  )
+  const previews = previewDrain({ ...input, daemonSets: names, ...previewRules(facts) }, facts.now)
   return [
     ...previews.flatMap(({ findings }) => findings),
     ...heldFindings(facts).filter(({ node }) => nodes.includes(node)),

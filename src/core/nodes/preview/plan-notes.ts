@@ -23,7 +23,7 @@ import { describeUnreported, largerDisk, settingsDrift } from '../state/out-of-d
 import { overrideNotes } from '../state/overrides.ts'
 import { named } from '../state/problem.ts'
 import { isRunning, isStopped, nodeTimeoutMs, type RunFacts, wantedOf } from '../state/run-facts.ts'
-import { aboutNode, foreignCordonNotes, note } from '../state/step.ts'
+import { aboutNode, foreignCordonNotes, hasForeignCordon, note } from '../state/step.ts'
 import {
   describeNodeTimeout,
   drainTimeoutOf,
@@ -67,6 +67,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...(facts.profile.launchesMachines
       ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
       : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
+    ...otherCordonNotes(facts, planned),
     ...planned.filter(isBusy).map(({ name, machine }) => {
       // In `kobe node maintain`, the machine's state is only derived from the stage of its command, so the activity is shown instead.
       const why = (machine?.command && machine.activity) ?? `its machine is ${machine?.state}`
@@ -74,6 +75,17 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
     }),
   ]
+}
+
+/** Names the cordoned nodes beside the planned ones that have no note of their own, because they reduce the capacity too. */
+function otherCordonNotes({ observed, profile }: RunFacts, planned: readonly ClusterNode[]): Note[] {
+  const groups = new Set(planned.map(({ group }) => group))
+  const told = new Set(profile.launchesMachines ? [] : planned)
+  const others = observed.members.filter(
+    (one) => hasForeignCordon(one.node) && one.node?.ready && groups.has(one.group) && !told.has(one),
+  )
+  const message = `somebody else has cordoned ${named(others)}, which does not count against --max-unavailable`
+  return others.length === 0 || profile.leavesNoPod ? [] : [note(NodeReason.ForeignCordon, message)]
 }
 
 /** Returns a warning for each thing that an earlier run has left open, and that holds a run with no node left to change. */

@@ -3,8 +3,7 @@ import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import { aMember, CAN_RESTART, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { ObstacleFacts } from '../model.ts'
-import type { ProviderObstacle } from '../provider-facts.ts'
+import type { ObstacleFacts, ProviderObstacle } from '../provider-facts.ts'
 
 const TAINTED = { labels: { [Label.rotation]: 'old' }, taints: [{ key: Label.rotation, effect: 'PreferNoSchedule' }] }
 const providerData = { networks: 'net' }

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { IS_BLOCKING } from '../../drain/model.ts'
 import { podName } from '../../drain/pod.ts'
 import { mustStay } from '../availability/blocking-pods.ts'
+import { cordonAdvice } from '../availability/closed-budgets.ts'
 import { keptProblem } from '../availability/index.ts'
 import { nodesAwaitingProof, proofProblem } from '../availability/proof/proof.ts'
 import { serviceSoakProblem } from '../availability/proof/service-soak.ts'
@@ -58,7 +59,11 @@ function failedDrain(facts: RunFacts, member: ClusterNode, drain: DrainFacts): N
   const limit =
     deadline < deadlineOf(facts, member.name) ? drainTimeoutSetting(facts.spec) : nodeTimeoutSetting(facts.spec)
   const message = `drain: ${detailsOf(drain)}${facts.now < deadline ? '' : `; the time of ${limit} is over`}`
-  return failStep(NodeReason.DrainFailed, message, progress?.cause?.reason)
+  const budgets = drain.blockers?.flatMap(({ cause, budgets = [] }) => (cause === 'BudgetExhausted' ? budgets : []))
+  const advice = budgets?.map((name) => cordonAdvice(facts, name)).find(Boolean)
+  return advice && progress?.cause?.reason === 'BudgetExhausted'
+    ? failStep(NodeReason.DrainFailed, `${message}; ${advice}`, 'ForeignCordon')
+    : failStep(NodeReason.DrainFailed, message, progress?.cause?.reason)
 }
 
 export const describeAbandoned = (drain: DrainFacts | undefined): string =>

@@ -24,7 +24,7 @@ it.each<[string, MemberOptions, HeldOptions, string]>([
     'a node of the next batch that somebody else cordoned',
     { node: { cordon: 'foreign' } },
     {},
-    'ForeignCordon: w1 was already cordoned: Kobe will not uncordon it',
+    'ForeignCordon: w1 was already cordoned: Kobe will not uncordon it, and its cordon does not count against --max-unavailable',
   ],
   [
     'settings that are put back',

@@ -60,14 +60,16 @@ export function holding(kind: OperationHold['kind'], problem: Problem, level?: N
 
 export const aboutNode = (name: string, uid?: string): Note['about'] => omitUndefined({ kind: 'Node', name, uid })
 
-/** Reports the nodes of a batch that this operation did not cordon. */
+export const hasForeignCordon = (node: NodeFacts | undefined): boolean =>
+  node?.cordon === 'foreign' && node.suspect === undefined
+
+/** Reports the nodes that somebody else has cordoned. A user may expect that such a node holds the others. */
 export function foreignCordonNotes(nodes: readonly NodeFacts[]): Note[] {
-  return nodes
-    .filter(({ cordon, suspect }) => cordon === 'foreign' && suspect === undefined)
-    .map(({ name, uid }) => {
-      const message = `${name} was already cordoned: Kobe will not uncordon it`
-      return note(NodeReason.ForeignCordon, message, 'Info', aboutNode(name, uid))
-    })
+  return nodes.filter(hasForeignCordon).map(({ name, uid, ready }) => {
+    const limit = ready ? ', and its cordon does not count against --max-unavailable' : ''
+    const message = `${name} was already cordoned: Kobe will not uncordon it${limit}`
+    return note(NodeReason.ForeignCordon, message, 'Info', aboutNode(name, uid))
+  })
 }
 
 /** Returns a step that shows the same state, and has these actions in place of its own. */
