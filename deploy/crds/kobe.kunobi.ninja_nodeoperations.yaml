@@ -1064,6 +1064,16 @@ spec:
                           - name
                           - reason
                           - message
+                    deleted:
+                      description: Planned nodes that somebody else deleted during the operation.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: Name of the node.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
                     preempted:
                       description: Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
                       x-kubernetes-list-type: atomic

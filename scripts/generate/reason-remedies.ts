@@ -41,6 +41,8 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
     'Do nothing. The operation continues when a long job has finished, or a configured pause is over. See [the details](safeguards.md#long-jobs).',
   NoData:
     "Restore Kobe's access to the cluster or the provider. See [the details](../guides/runbook-rollout-stopped.md#the-operation-does-not-end).",
+  NodesLeftOut:
+    'Remove the cause that the message names, or [exclude those nodes](node-operations.md#nodes-that-are-left-out).',
   SkippedByName: 'To take the node after all, resume with `--retry NODE`, or start a new run.',
   BeingRemoved: 'Do nothing if the node goes. If the autoscaler keeps it, start a new run.',
   NeededByRun: 'Maintain the node from another machine, or through another API server.',

@@ -36,6 +36,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/health-status',
   'nodes/insight',
   'nodes/kept-scenarios',
+  'nodes/left-out',
   'nodes/live-clusters',
   'nodes/make-room',
   'nodes/nights',
@@ -59,6 +60,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
 export const RUN_WHEN_CALLED_FOR: readonly string[] = [
   'borrowed-pod',
   'kept-scenarios',
+  'left-out',
   'safeguards',
   'safeguards-wide',
 ].map((name) => `test/integration/nodes/${name}.test.ts`)

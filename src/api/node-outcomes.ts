@@ -56,6 +56,19 @@ export function accountOfLeftOut({ name, reason, message }: LeftOut): NodeAccoun
   return { node: name, outcome, reason, why: message, ...(outcome !== 'Skipped' && { isLeft: true }) }
 }
 
+interface Ended {
+  readonly phase?: string | undefined
+  readonly result?: { readonly leftOut?: readonly LeftOut[] | undefined } | undefined
+}
+
+/** Returns the nodes that a successful operation has left out, although the user has not excluded them. */
+export const nodesLeftBy = ({ phase, result }: Ended): NodeAccount[] =>
+  ((phase === 'Succeeded' && result?.leftOut) || []).map(accountOfLeftOut).filter(({ isLeft }) => isLeft)
+
+/** Returns true if an operation has succeeded, but somebody has to act. A node that has missed its window goes in the next one. */
+export const isIncomplete = (operation: Ended): boolean =>
+  nodesLeftBy(operation).some(({ outcome }) => outcome !== 'Pending')
+
 const byOutcome = (nodes: readonly NodeAccount[]): [NodeOutcome, NodeAccount[]][] =>
   NODE_OUTCOMES.map((word): [NodeOutcome, NodeAccount[]] => [
     word,

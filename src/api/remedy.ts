@@ -1,10 +1,12 @@
 /**
- * Tells a person what to do about a node operation that has failed or is frozen. The CLI, the report, the list of what
+ * Tells a person what to do about a node operation that has failed, is frozen, or has left nodes out. The CLI, the report, the list of what
  * needs attention, the notifications and the web page all use this advice, so that they cannot disagree.
  */
 
 import { asTyped } from '../base/shell-quoted.ts'
 import { remedyFor } from './causes.ts'
+import { isIncomplete } from './node-outcomes.ts'
+import { Annotation } from './v1alpha1/labels.ts'
 import type { NodeOperationSpec } from './v1alpha1/node-operation.ts'
 import { NodeReason } from './v1alpha1/node-reasons.ts'
 import type { FormerSettings, OperationHold, OperationResult } from './v1alpha1/operation-result.ts'
@@ -26,7 +28,7 @@ export interface RemedySubject
   readonly hold?: Pick<OperationHold, 'obstacle' | 'formerSettings'> | undefined
   readonly refused?: boolean | undefined
   readonly cancelRequested?: boolean | undefined
-  readonly result?: Pick<OperationResult, 'formerSettings' | 'obstacle'> | undefined
+  readonly result?: Pick<OperationResult, 'formerSettings' | 'obstacle' | 'leftOut'> | undefined
 }
 
 interface Remedy {
@@ -38,11 +40,12 @@ interface Remedy {
   readonly waysBack?: readonly string[]
 }
 
-/** Returns the remedy for a refused, frozen or failed operation, or undefined if nobody needs to act. */
+/** Returns the remedy for a refused, frozen, failed or incomplete operation, or undefined if nobody needs to act. */
 export function remedyOf(operation: RemedySubject): Remedy | undefined {
   const { phase, reason, result, refused, cancelRequested } = operation
   if (refused) return { advice: 'correct what the message names, and repeat the request' }
   if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFrozen(operation)
+  if (isIncomplete(operation)) return { advice: adviceOnLeftOut(operation), command: resumeCommand(operation) }
   // A scale-down has made no change that could be corrected.
   const isSuspectTarget = operation.type === 'Scale' && reason === NodeReason.NodeSuspect
   const advice = isSuspectTarget
@@ -51,6 +54,10 @@ export function remedyOf(operation: RemedySubject): Remedy | undefined {
   const waysBack = result?.formerSettings?.flatMap((settings) => wayBack(operation, settings))
   return phase === 'Failed' ? { advice, command: resumeCommand(operation), ...(waysBack && { waysBack }) } : undefined
 }
+
+/** An upgrade has no selectors, and the command that goes on keeps those of its operation. */
+const adviceOnLeftOut = ({ type }: RemedySubject): string =>
+  `remove the cause, or exclude those nodes with the annotation ${Annotation.doNotDisrupt}=true${type === 'Rollout' ? ' (a new command can also select other nodes with --group or --node)' : ''}`
 
 /** The freeze also holds the rotation that goes back, so it is lifted after that has been requested. */
 function remedyOfFrozen(operation: RemedySubject): Remedy {

@@ -41,7 +41,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   6: 'Kobe is unreachable or unavailable, or the lease ended before it was ready',
   7: 'lease quota reached',
   8: "stalled, or a pool's upgrade has failed: someone has to fix the cause",
-  9: 'the node operation failed, or left nodes out under --fail-on-left-out or in `kobe node maintain` or `retire`; nodes that were already done keep their changes',
+  9: 'the node operation failed, or left out nodes that you did not exclude; nodes that were already done keep their changes',
   10: "the node operation was cancelled or superseded, or a pool's upgrade was undone or superseded",
   11: 'rejected with no changes: another operation holds the cluster, its state does not allow this, the settings are invalid, or a pool has no such revision to return to',
   12: 'the cluster is not proven to be gone',

@@ -169,6 +169,8 @@ export const NodeReason = {
   LastWorker: 'LastWorker',
   /** The node, or a pod on it, is annotated `do-not-disrupt`. */
   DoNotDisrupt: 'DoNotDisrupt',
+  /** The operation has succeeded, but has left out nodes that no selector and no annotation of their own excludes. */
+  NodesLeftOut: 'NodesLeftOut',
   /** The drain did not finish, and `onTimeout` is `Skip`. */
   DrainSkipped: 'DrainSkipped',
   /** The provider cannot tell whether the node needs a restart. */

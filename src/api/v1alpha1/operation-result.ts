@@ -76,6 +76,9 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
       { maxItems: MAX_LISTED },
     ),
   ),
+  deleted: optional(
+    list('Planned nodes that somebody else deleted during the operation.', nodeName, { maxItems: MAX_LISTED }),
+  ),
   preempted: optional(
     list('Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.', title, {
       maxItems: MAX_LISTED,

@@ -15,10 +15,15 @@ export const EXIT_ON_FREEZE: OptionDefinition = {
   description: 'stop watching and exit with 8 when the operation is frozen; it stays frozen',
 }
 
-export const FAIL_ON_LEFT_OUT: OptionDefinition = {
+const FAIL_ON_LEFT_OUT: OptionDefinition = {
   flags: '--fail-on-left-out',
-  description: 'exit with 9 if the rollout succeeds but has left nodes out',
+  description: 'exit with 9 also if the only nodes that were left out are annotated do-not-disrupt',
 }
+
+export const LEFT_OUT_OPTIONS: readonly OptionDefinition[] = [
+  FAIL_ON_LEFT_OUT,
+  { flags: '--no-fail-on-left-out', description: 'exit with 0 although nodes were left out' },
+]
 
 export const FOLLOW_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--no-wait', description: 'return immediately; use `kobe node status <cluster> --follow` later' },
@@ -33,7 +38,7 @@ export interface Following {
   readonly wait: boolean
   readonly timeoutMs: number | undefined
   readonly exitOnFreeze?: boolean
-  readonly failOnLeftOut?: boolean
+  readonly failOnLeftOut?: Watched['failOnLeftOut']
   readonly forecast?: Watched['forecast']
 }
 
@@ -41,7 +46,7 @@ export function followingOf(input: CommandInput): Following {
   const wait = input.options.wait !== false
   const timeoutMs = durationOption(input, 'timeout')
   const exitOnFreeze = input.options.exitOnFreeze === true
-  const failOnLeftOut = input.options.failOnLeftOut === true
+  const { failOnLeftOut } = input.options
   const option =
     (exitOnFreeze && EXIT_ON_FREEZE.flags) ||
     (failOnLeftOut && FAIL_ON_LEFT_OUT.flags) ||

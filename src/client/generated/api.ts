@@ -2253,6 +2253,14 @@ export type Operation = {
       message: string
     }[]
     /**
+     * Planned nodes that somebody else deleted during the operation.
+     *
+     * @maxItems 50
+     *
+     * Items: Name of the node.
+     */
+    deleted?: string[]
+    /**
      * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
      *
      * @maxItems 50
@@ -3131,6 +3139,14 @@ export type Overview = {
         /** Why. */
         message: string
       }[]
+      /**
+       * Planned nodes that somebody else deleted during the operation.
+       *
+       * @maxItems 50
+       *
+       * Items: Name of the node.
+       */
+      deleted?: string[]
       /**
        * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
        *

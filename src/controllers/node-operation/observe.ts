@@ -121,6 +121,7 @@ export async function observeOperation(
     ...seen,
     observed: {
       ...facts,
+      toGo: deps.timelines.toGo(operation),
       ...validation,
       ...obstacles,
       ...upgrade,

@@ -7,7 +7,7 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { NodeOperationPlan } from '../../core/nodes/cluster/plan-node-operation.ts'
 import type { NodesObserved } from '../../core/nodes/model.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
-import { claimedNodes, doneNodes, pendingChanges } from '../../core/timeline/changes.ts'
+import { claimedNodes, doneNodes, pendingChanges, plannedNodes } from '../../core/timeline/changes.ts'
 import { EMPTY_TIMELINE, recordMoment, type Timeline, trimTimeline } from '../../core/timeline/timeline.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { ControllerRuntime } from '../../kube/controller/controller.ts'
@@ -65,6 +65,7 @@ class TimelineRecorder {
         done,
         isResumed,
         changesOf,
+        planned: () => plannedNodes(observed, clock.now()),
         health: observed.health,
         now: clock.now(),
       })
@@ -125,6 +126,11 @@ export class Timelines {
     const recorder = this.#find(operation) ?? new TimelineRecorder({ ...this.#deps, client })
     this.#running.set(objectKey(operation), { operation, recorder })
     return recorder
+  }
+
+  /** Returns the planned nodes of a running operation that are not done, as far as they are known. */
+  toGo(operation: NodeOperation): readonly string[] | undefined {
+    return this.#find(operation)?.timeline?.toGo
   }
 
   forget(key: string): void {

@@ -1,5 +1,5 @@
 /** Derives notifications by comparing a cluster and its operations with the state in which they were last seen. */
-import { accountOfLeftOut } from '../../api/node-outcomes.ts'
+import { nodesLeftBy } from '../../api/node-outcomes.ts'
 import { remedyText } from '../../api/remedy.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -91,8 +91,8 @@ function byEnd(a: NodeOperation, b: NodeOperation): number {
   return key(a) < key(b) ? -1 : 1
 }
 
-const toldAs = (event: NotificationEvent, { result }: NodeOperationStatus = {}): Notification['event'] =>
-  event === 'Succeeded' && result?.leftOut?.some((one) => accountOfLeftOut(one).isLeft) ? 'Unfinished' : event
+const toldAs = (event: NotificationEvent, status: NodeOperationStatus = {}): Notification['event'] =>
+  event === 'Succeeded' && nodesLeftBy(status).length > 0 ? 'Unfinished' : event
 
 function transitionsOf(operation: NodeOperation, before: SeenOperation | undefined, now: number): Transitions {
   const { metadata, spec, status } = operation

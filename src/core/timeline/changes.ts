@@ -5,11 +5,14 @@ import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import type { NodeOperationPlan } from '../nodes/cluster/plan-node-operation.ts'
+import { isWork } from '../nodes/limits/work.ts'
 import type { NodesObserved } from '../nodes/model.ts'
+import { runsCommands } from '../nodes/state/command.ts'
 import { lockOf } from '../nodes/state/held-cluster.ts'
-import { withGroupImage } from '../nodes/state/ledger.ts'
+import { isInLedger, withGroupImage } from '../nodes/state/ledger.ts'
 import { outOfDate, settingsDrift } from '../nodes/state/out-of-date.ts'
 import { profileOf } from '../nodes/state/profile.ts'
+import { runFacts } from '../nodes/state/run-facts.ts'
 
 /**
  * Returns how the node's settings and version differ from those that the operation applies. The timeline records this,
@@ -28,6 +31,22 @@ export function pendingChanges(observed: NodesObserved, node: string): string[] 
   const kubelet = member.node?.kubeletVersion ?? version
   const upgrade = version === undefined || kubelet === version ? [] : [`kubelet ${kubelet}, wanted ${version}`]
   return [...settings, ...upgrade].map((change) => `${group}: ${change}`)
+}
+
+/**
+ * Returns the nodes that a rollout or an upgrade has to change, or undefined while they are not known. A command-line
+ * run has its own record of them.
+ */
+export function plannedNodes(observed: NodesObserved, now: number): string[] | undefined {
+  const { cluster, operation, nodesKnown, machinesKnown } = observed
+  const { rollsGroups, changesVersion } = profileOf(observed)
+  const lock = lockOf(cluster)
+  const isFixed = changesVersion || (rollsGroups && lock?.wanted !== undefined)
+  if (lock?.uid !== operation.metadata.uid || !isFixed || !nodesKnown || !machinesKnown || runsCommands(cluster))
+    return undefined
+  const facts = runFacts(observed, lock, now)
+  // A rotation itself removes the new machines that fail to join.
+  return observed.members.flatMap((one) => (isWork(facts, one) && !isInLedger(observed, one) ? one.name : []))
 }
 
 /** Returns the names of the nodes in the running batch, or of the machines that a scale-up still waits for. */

@@ -51,6 +51,8 @@ export interface Timeline {
   readonly current: readonly Turn[]
   readonly ended: readonly Turn[]
   readonly holds: readonly HoldSpan[]
+  /** The planned nodes that are not done. Nothing else could name one that is deleted before its turn. */
+  readonly toGo?: readonly string[]
   /** The changes in the results of health checks. The list is absent until a check has given a result. */
   readonly verdicts?: readonly CheckVerdict[]
   /** Set if details were dropped to keep the timeline small. */
@@ -73,6 +75,8 @@ export interface Moment {
   readonly now: number
   readonly health?: readonly HealthFacts[]
   changesOf(node: string): readonly string[]
+  /** Returns the nodes that the operation has to change, or undefined if they are not known. It is called until they are. */
+  planned?(): readonly string[] | undefined
 }
 
 /** The limits that keep a timeline small enough for a ConfigMap. */
@@ -120,8 +124,20 @@ export function recordMoment(timeline: Timeline, moment: Moment): Timeline {
     ended: ended.length === 0 ? timeline.ended : [...timeline.ended, ...ended],
     holds: withHold(timeline.holds, status, now),
     ...withVerdicts(timeline, moment),
+    ...withToGo(timeline, moment),
   }
   return { ...next, revision: timeline.revision + Number(!isSameShape(timeline, next)) }
+}
+
+/** A node whose machine Kobe terminates leaves the list at once, so that a crash cannot make it look deleted by somebody else. */
+function withToGo(timeline: Timeline, { status, done, planned }: Moment): Pick<Timeline, 'toGo'> {
+  const toGo = timeline.toGo ?? planned?.()
+  const over = new Set([
+    ...done,
+    ...(status.nodes ?? []).flatMap(({ name, step }) => (step === 'Terminating' ? name : [])),
+  ])
+  const isOver = (name: string): boolean => over.has(name)
+  return toGo ? { toGo: over.size > 0 && toGo.some(isOver) ? toGo.filter((name) => !isOver(name)) : toGo } : {}
 }
 
 export const cutOff = (turn: Turn): Turn => ({ ...turn, to: turn.from + (turn.steps.at(-1)?.[1] ?? 0), isCutOff: true })
@@ -132,6 +148,7 @@ function isSameShape(before: Timeline, after: Timeline): boolean {
   const reason = (turn: Turn | undefined): string | undefined => turn?.steps.at(-1)?.[2]
   return (
     before.verdicts === after.verdicts &&
+    before.toGo === after.toGo &&
     shape(before) === shape(after) &&
     after.current.every((turn, index) => isSameReason(reason(turn), reason(before.current[index])))
   )

@@ -1,7 +1,9 @@
 /** The health scripts for Argo CD, in a real Lua, over what a running Kobe wrote. The tests share one demo, and run in order. */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { findCondition } from '../../../src/api/builtin/common.ts'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
@@ -224,6 +226,18 @@ describe.runIf(needs('kubectl', 'lua'))("Argo CD's health scripts", { timeout: P
     await demo.kobe.cliOk('node', 'cancel', 'frozen')
     expect((await judge(await inPhase('frozen', 'Cancelled'))).status).toBe('Healthy')
     await demo.patchSpec({ policy: { freeze: null } })
+    await demo.idle()
+  })
+
+  test('an operation that has left a node out is Degraded', async () => {
+    const annotations = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' }
+    const spec = { nodeName: 'worker-4', containers: [{ name: 'main', image: 'cache' }] }
+    const metadata = { name: 'cache', namespace: 'default' }
+    await demo.client.create(PODS, { metadata: { ...metadata, annotations }, spec })
+    await until('the pod runs', async () => (await demo.client.get(PODS, metadata)).status?.phase === 'Running')
+    await startRestart('left-out', 'worker-4')
+    expect(await judge(await inPhase('left-out', 'Succeeded'))).toEqual(health('Degraded', /worker-4.*safe-to-evict/))
+    await demo.client.delete(PODS, metadata)
     await demo.idle()
   })
 

@@ -89,6 +89,24 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
     await demo.patchSpec({ drain: { loadBalancerDelay: '0s' } })
   })
 
+  test('a node that a pod keeps out makes the rollout exit with 9, until the advice is followed', async () => {
+    const annotations = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' }
+    const spec = { nodeName: 'worker-1', containers: [{ name: 'main', image: 'cache' }] }
+    const pod = await demo.client.create(PODS, { metadata: { name: 'cache', namespace: 'default', annotations }, spec })
+    await expect.poll(async () => (await demo.client.get(PODS, refOf(pod))).status?.phase).toBe('Running')
+    const rollout = 'node rollout demo --restart --node worker-1'
+    expect(await demo.operate(rollout)).toMatchObject({
+      code: 9,
+      output: expect.stringMatching(/why: Blocked: worker-1.*kobe.kunobi.ninja\/do-not-disrupt=true.*--resume/s),
+    })
+    expect((await demo.operate(`${rollout} --no-fail-on-left-out`)).code).toBe(0)
+    await demo.patchNode('worker-1', { metadata: { annotations: { [Annotation.doNotDisrupt]: 'true' } } })
+    expect((await demo.operate('node rollout demo --resume')).code).toBe(0)
+    await demo.patchNode('worker-1', { metadata: { annotations: { [Annotation.doNotDisrupt]: null } } })
+    await demo.client.delete(PODS, refOf(pod))
+    await expect.poll(() => getIfPresent(demo.client, PODS, refOf(pod))).toBeUndefined()
+  })
+
   test('a cancel gives back a node whose pod takes long to end', async () => {
     await demo.patchSpec({ drain: { timeout: '15m', force: true } })
     const pod = await demo.client.create(PODS, {

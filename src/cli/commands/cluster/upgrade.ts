@@ -1,5 +1,6 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { defineCommand, type OptionName, stringOption } from '../../define-command.ts'
+import { LEFT_OUT_OPTIONS } from '../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { IN_PLACE_OVERRIDE_OPTIONS, INTENDED_CHANGE_OPTIONS } from '../../nodes/override-options.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
@@ -11,7 +12,7 @@ export const upgradeCommand = defineCommand({
     'Upgrades Kubernetes in place: control nodes one at a time, then workers. Each node is drained, upgraded, verified and',
     'uncordoned. Version skew and removed APIs are checked first. Run it again with the same version to resume.',
     '',
-    'Ctrl-C and --timeout stop watching, not the upgrade. Exit codes: 0 done, 9 failed, 10 cancelled, 11 refused.',
+    'Ctrl-C and --timeout stop watching, not the upgrade. Exit codes: 0 done, 9 failed or nodes left out, 10 cancelled, 11 refused.',
   ].join('\n'),
   examples: [
     ['kobe cluster upgrade prod-1 --to 1.34.2 --dry-run', 'run the checks and list the batches'],
@@ -27,6 +28,7 @@ export const upgradeCommand = defineCommand({
     ...IN_PLACE_OVERRIDE_OPTIONS,
     ...INTENDED_CHANGE_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
+    ...LEFT_OUT_OPTIONS,
   ],
   async run(context, input) {
     const version = stringOption(input, 'to')

@@ -1,7 +1,7 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Input } from '../../../client/api.ts'
 import { type CommandInput, defineCommand, durationOption, durationText, stringOption } from '../../define-command.ts'
-import { createAndFollow, FAIL_ON_LEFT_OUT, followingOf } from '../../nodes/begin-operation.ts'
+import { createAndFollow, followingOf, LEFT_OUT_OPTIONS } from '../../nodes/begin-operation.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
 import { announcePlan, askBeforeForcing, PREVIEW_OR_RUN_OPTIONS, printDryRun } from '../../nodes/preview-or-run.ts'
@@ -50,7 +50,7 @@ export const rotateCommand = defineCommand({
     { flags: '--drain-timeout <duration>', description: 'the earlier name of --force-drain-after', hidden: true },
     ...OVERRIDE_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
-    FAIL_ON_LEFT_OUT,
+    ...LEFT_OUT_OPTIONS,
   ],
   async run(context, input) {
     const following = followingOf(input)

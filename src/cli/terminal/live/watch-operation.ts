@@ -1,7 +1,8 @@
 /** Follows an operation on the screen until it ends. The operation continues if the user stops watching. */
 
 import { withoutCodes } from '../../../api/causes.ts'
-import { resumeCommand } from '../../../api/remedy.ts'
+import { accountOfLeftOut, describeCauses, isIncomplete } from '../../../api/node-outcomes.ts'
+import { remedyText, resumeCommand } from '../../../api/remedy.ts'
 import { KobeError } from '../../../client/errors.ts'
 import { followOperation, type OperationNote, type OperationView } from '../../../client/follow-operation.ts'
 import { outageText } from '../../../wording/describe-outages.ts'
@@ -21,7 +22,8 @@ export interface Watched {
   /** True if the user asked for the cancellation, so that the phase `Cancelled` counts as success. */
   readonly isCancelWanted?: boolean
   readonly exitOnFreeze?: boolean
-  readonly failOnLeftOut?: boolean
+  /** If true, even the nodes that their own annotation excludes make the exit code 9. If false, no node that is left out does. */
+  readonly failOnLeftOut?: boolean | undefined
 }
 
 /**
@@ -71,8 +73,8 @@ function frozenError(operation: OperationView): UserError {
 
 const leftOutError = (operation: OperationView): UserError =>
   new UserError(`${operation.type} ${operation.name} of ${operation.cluster} has left nodes out`, {
-    why: operation.message,
-    fix: `remove the cause, then run \`${resumeCommand(operation)}\``,
+    why: describeCauses((operation.result?.leftOut ?? []).map(accountOfLeftOut)).join('. ') || operation.message,
+    fix: remedyText(operation) ?? `remove the cause, then run \`${resumeCommand(operation)}\``,
     exitCode: EXIT.operationFailed,
   })
 
@@ -131,7 +133,8 @@ function judged(
   { isCancelWanted, failOnLeftOut }: Partial<Watched>,
 ): ExitCode {
   const { phase } = operation
-  if (failOnLeftOut && phase === 'Succeeded' && operation.progress?.skipped) throw leftOutError(operation)
+  const hasLeftOut = failOnLeftOut ? phase === 'Succeeded' && operation.progress?.skipped : isIncomplete(operation)
+  if (hasLeftOut && failOnLeftOut !== false && !isCancelWanted) throw leftOutError(operation)
   if (phase === 'Succeeded') return EXIT.ok
   if (!isCancelWanted || phase !== 'Cancelled') throw failureOf(context, operation)
   // No error follows that would say what the operation has left behind, such as failing pods.

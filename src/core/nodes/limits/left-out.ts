@@ -45,6 +45,8 @@ export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, '
   if (refused !== undefined) return refused
   const unreachable = whyGivenUp(facts, member)
   if (unreachable !== undefined) return { reason: NodeReason.NodeNotEmpty, message: unreachable }
+  // The annotation is how a user excludes a node that Kobe could not change anyway, so it precedes those reasons.
+  if (member.node?.doNotDisrupt) return protection(facts, member)
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
   const unsupported = providerLimit(facts, member)
@@ -117,6 +119,7 @@ export function undecidedRestarts(facts: RunFacts, group: string): LeftOut[] {
   return (facts.byGroup.get(group) ?? []).flatMap((member) => {
     const why = restartUndecided(facts, member)
     if (why === undefined || !isSelected(facts.observed, member) || isWork(facts, member)) return []
+    if (member.node?.doNotDisrupt) return []
     return {
       name: member.name,
       reason: NodeReason.RestartUnknown,

@@ -32,7 +32,7 @@ export function notRestarted(facts: RunFacts): LeftOut[] {
   return openRecords(facts).flatMap(({ name }) => {
     const member = facts.byName.get(name)
     if (member === undefined || facts.entries.has(name) || !isRunning(member)) return []
-    if (!isSelected(facts.observed, member) || isWork(facts, member)) return []
+    if (!isSelected(facts.observed, member) || isWork(facts, member) || member.node?.doNotDisrupt) return []
     const command = `kobe node rollout ${facts.observed.cluster.metadata.name} --restart --node ${name}`
     const message = `its settings were changed, but it has not booted since: restart it with \`${command}\``
     return { name, reason: NodeReason.NotRestarted, message }

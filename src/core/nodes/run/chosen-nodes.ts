@@ -36,3 +36,9 @@ export function reopenChosenNodes(facts: RunFacts): Step | undefined {
   const actions = forNodes(facts, (node, member) => (isDue(member) && isHeld(node) ? releaseNode(node) : undefined))
   return labelling(withoutRefused(facts, actions), 'returning the chosen nodes to service')
 }
+
+/** Returns the planned nodes that were deleted with their machine, in their turn or before it. They are not left out, because nothing is left to change. */
+export function deletedNodes({ lock, observed, byName, entries }: RunFacts): string[] {
+  const toGo = (observed.nodesKnown && observed.machinesKnown && observed.toGo) || []
+  return [...new Set([...(lock.gone ?? []), ...toGo.filter((name) => !byName.has(name) && !entries.has(name))])]
+}

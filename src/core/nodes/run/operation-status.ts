@@ -3,6 +3,7 @@
  * listed by name, and the rest are counted.
  */
 
+import { isIncomplete } from '../../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { type Condition, ConditionType } from '../../../api/v1alpha1/conditions.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -13,6 +14,7 @@ import type {
   OperationNode,
 } from '../../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { OperationHold } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
@@ -208,12 +210,15 @@ function conditionsOf({ operation, step, now }: StatusInput, phase: OperationPha
   const of = (status: Finding['status']): Finding => ({ status, reason: step.reason, message: fitStatus(step.message) })
   const failed = phase === OperationPhase.Failed
   const over = ENDS.has(phase)
+  // Argo CD, Flux and `kubectl wait` read only the conditions, and would take the phase for a plain success.
+  const isLeft = isIncomplete({ phase, result: step.result })
+  const stalled = isLeft ? { ...of('True'), reason: NodeReason.NodesLeftOut } : undefined
   return withFindings(
     operation.status?.conditions,
     [
-      [ConditionType.Ready, of(over && !failed ? 'True' : 'False')],
+      [ConditionType.Ready, of(over && !failed && !isLeft ? 'True' : 'False')],
       [ConditionType.Reconciling, over ? undefined : of('True')],
-      [ConditionType.Stalled, failed ? of('True') : undefined],
+      [ConditionType.Stalled, failed ? of('True') : stalled],
     ],
     { generation: operation.metadata.generation, now },
   )

@@ -34,6 +34,7 @@ import { truncate } from '../state/step-view.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../state/suspect.ts'
 import { describeClosedSpares } from './beside-autoscalers.ts'
+import { deletedNodes } from './chosen-nodes.ts'
 import { alsoBlocked } from './drainable-nodes.ts'
 import { formerSettings } from './former-settings.ts'
 import { nameWithPods } from './lost-cordons.ts'
@@ -60,12 +61,21 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
     isChangeInDoubt: isChangeInDoubt(facts) || undefined,
     formerSettings: outcome.phase === 'Failed' || outcome.phase === 'Cancelled' ? formerSettings(facts) : undefined,
     leftOut: bounded(
-      leftOut(facts, outcome).map((one) => ({ ...one, message: truncate(one.message) })),
+      leftOut(facts, outcome)
+        .toSorted((a, b) => urgencyOf(b) - urgencyOf(a))
+        .map((one) => ({ ...one, message: truncate(one.message) })),
       MAX_LISTED,
     ),
+    deleted: bounded(deletedNodes(facts), MAX_LISTED),
     preempted: bounded(preemptedWorkloads(facts), MAX_LISTED),
     endedJobs: bounded(endedJobs(facts), MAX_LISTED),
   })
+
+/** The list in a result is cut, and excluded nodes must not push out the one that makes it no plain success. */
+function urgencyOf(one: LeftOut): number {
+  const { isLeft, outcome } = accountOfLeftOut(one)
+  return isLeft ? 1 + Number(outcome !== 'Pending') : 0
+}
 
 const judgedBy = (facts: RunFacts, { phase }: Outcome): string[] | undefined =>
   phase === 'Succeeded' && hasDisruptedService(facts) ? activeChecks(facts).map(({ name }) => name) : undefined
@@ -143,7 +153,7 @@ function details(facts: RunFacts, outcome: Outcome, interruptions: readonly stri
     ...describeClosedSpares(facts),
     ...list(NOT_RECOVERED, short),
     ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
-    ...list('Deleted during the rollout', facts.lock.gone ?? []),
+    ...list('Deleted during the rollout', deletedNodes(facts)),
   ]
     .filter((part) => part !== undefined)
     .join('. ')

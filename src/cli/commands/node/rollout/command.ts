@@ -1,5 +1,5 @@
 import { defineCommand } from '../../../define-command.ts'
-import { FAIL_ON_LEFT_OUT } from '../../../nodes/begin-operation.ts'
+import { LEFT_OUT_OPTIONS } from '../../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../../nodes/cluster-argument.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../../nodes/preview-or-run.ts'
 import { ROLLOUT_OPTIONS, rolloutRequest } from '../../../nodes/rollout-options.ts'
@@ -15,8 +15,8 @@ export const rolloutCommand = defineCommand({
     '',
     'Ctrl-C, SIGTERM and --timeout stop watching; the rollout continues. If the connection breaks, kobe reconnects.',
     'Exit codes: 0 done, 9 failed, 10 cancelled, 11 refused, 5 --timeout, 8 --exit-on-freeze, 130 Ctrl-C.',
-    'If the rollout has to leave nodes out, such as the only control node, kobe names them and still exits with 0. With',
-    '--fail-on-left-out, it exits with 9 instead.',
+    'If the rollout has to leave nodes out, such as the only control node, kobe names them and exits with 9, unless a',
+    'selector or their own annotation do-not-disrupt excludes them.',
   ].join('\n'),
   examples: [
     ['kobe node rollout prod-1', 'apply the stored settings'],
@@ -38,7 +38,7 @@ export const rolloutCommand = defineCommand({
     },
     ...ROLLOUT_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
-    FAIL_ON_LEFT_OUT,
+    ...LEFT_OUT_OPTIONS,
   ],
   async run(context, input) {
     const request = input.options.resume ? await resumedRequest(context, input) : rolloutRequest(input)
