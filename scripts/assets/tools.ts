@@ -242,6 +242,14 @@ export const TOOLS = {
   moto: judge('moto'),
   cs: judge('cs'),
   ansible: { whyMissing: () => installed({ 'ansible-playbook': 'ansible-core' }) },
+  /** Debian's `ansible` has the collection `kubernetes.core`, which needs the Python client. */
+  'ansible-kubernetes': {
+    whyMissing: () =>
+      unless(
+        spawnSync('/usr/bin/python3', ['-c', 'import kubernetes, ansible_collections.kubernetes.core']).status === 0,
+        'install the Debian packages ansible and python3-kubernetes',
+      ),
+  },
   root: { whyMissing: whyNotRoot },
   'git-history': {
     whyMissing() {

@@ -20,14 +20,17 @@ function kubeconfig(host: string, name: string): string {
   return path
 }
 
-function open(context: string, ofRun: string, ofCaller: string, inCluster = false) {
+function open(context: string, ofRun: string, ofCaller: string, inCluster = false, env = {}) {
   const cluster = new CommandCluster(
     { context, server: 'https://prod.example', credentials: { inCluster } },
     { ofRun: [ofRun], ofCaller: [ofCaller] },
+    env,
   )
   onTestFinished(() => cluster.close())
   const { variables } = cluster.open(['patch'])
   const [first = '', ...files] = variables['KUBECONFIG']!.split(delimiter)
+  // Some clients take the current context from the last file.
+  if (files.length > 0) expect(files.pop()).toBe(first)
   return { cluster, other: cluster.otherContext, variables, files, first: JSON.parse(readFileSync(first, 'utf8')) }
 }
 
@@ -74,4 +77,13 @@ test('in a pod, the context refers to the mounted token', () => {
       users: [{ name, user: { tokenFile: join('/var/run/secrets/kubernetes.io/serviceaccount', 'token') } }],
     },
   })
+})
+
+test("variables that choose a context are the run's, but only where they would lead elsewhere", () => {
+  const prod = kubeconfig('prod', 'prod')
+  const variablesIn = (env: object) => open('prod', prod, prod, false, env).variables
+  expect(variablesIn({})).not.toHaveProperty('K8S_AUTH_CONTEXT')
+  expect(variablesIn({ KUBERNETES_SERVICE_HOST: 'kubernetes' })).toMatchObject({ K8S_AUTH_CONTEXT: 'prod' })
+  const variables = variablesIn({ HELM_KUBECONTEXT: 'dev', K8S_AUTH_KUBECONFIG: 'dev.yaml' })
+  expect(variables).toMatchObject({ HELM_KUBECONTEXT: 'prod', K8S_AUTH_KUBECONFIG: variables['KUBECONFIG'] })
 })

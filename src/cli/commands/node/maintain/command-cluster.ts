@@ -1,6 +1,7 @@
 /**
- * Points the user's commands at the cluster of the run. kubectl has no variable for a context, but it takes the current
- * context from the first file in KUBECONFIG that has one. Kobe puts such a file in front, and copies no credential.
+ * Points the user's commands at the cluster of the run. kubectl has no variable for a context. It takes the current context
+ * from the first file in KUBECONFIG that has one, and the clients of Python and JavaScript take it from the last. Kobe
+ * puts a file that selects the context at both ends, and copies no credential.
  */
 
 import { hash } from 'node:crypto'
@@ -9,6 +10,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { contentOf } from '../../../../client/save-file.ts'
+import type { Variables } from '../../../../config.ts'
 import { KubeconfigError } from '../../../../kube/client/connection.ts'
 import { SERVICE_ACCOUNT_DIR } from '../../../../kube/client/in-cluster.ts'
 import { parseKubeconfig } from '../../../../kube/client/kubeconfig.ts'
@@ -61,6 +63,22 @@ const podEntries = ({ context: name, server }: RunCluster): Fields => ({
   users: [{ name, user: { tokenFile: join(SERVICE_ACCOUNT_DIR, 'token') } }],
 })
 
+/** The variables with which Ansible, Helm and Terraform's provider choose a context, whatever the kubeconfig says. */
+const CONTEXT_VARIABLES = ['K8S_AUTH_CONTEXT', 'HELM_KUBECONTEXT', 'KUBE_CTX']
+
+/**
+ * Returns the variables that would otherwise lead a program into another cluster. They are not always set, because they
+ * would also apply to a step that names a kubeconfig of its own. In a pod, Ansible prefers the pod's cluster unless it is given a context.
+ */
+function overridesIn(env: Variables, context: string, kubeconfig: string, usesPod: boolean): Record<string, string> {
+  const prefersPod = !usesPod && !!env['KUBERNETES_SERVICE_HOST']
+  const names = CONTEXT_VARIABLES.filter((name) => env[name] || (prefersPod && name === 'K8S_AUTH_CONTEXT'))
+  return {
+    ...Object.fromEntries(names.map((name) => [name, context])),
+    ...(env['K8S_AUTH_KUBECONFIG'] && { K8S_AUTH_KUBECONFIG: kubeconfig }),
+  }
+}
+
 export class CommandCluster {
   /** The value of `{context}`. */
   readonly context: string
@@ -69,13 +87,14 @@ export class CommandCluster {
   readonly #firstFile: string
   readonly #files: readonly string[]
   readonly #ofCaller: Readonly<Record<string, string>>
-  /** Whether kubectl reaches the run's cluster even without a file in front. */
+  /** Whether the commands reach the run's cluster even without a file that selects it. */
   readonly #isCurrent: boolean
+  readonly #overrides: (kubeconfig: string) => Record<string, string>
   /** The temporary folders, by their parents. */
   readonly #folders = new Map<string, string>()
   readonly #inUse = new Set<string>()
 
-  constructor(cluster: RunCluster, { ofRun, ofCaller }: KubeconfigFiles) {
+  constructor(cluster: RunCluster, { ofRun, ofCaller }: KubeconfigFiles, env: Variables) {
     const { context } = cluster
     const usesPod = cluster.credentials.inCluster === true
     const [run, caller] = [readConfig(ofRun), readConfig(ofCaller)]
@@ -89,7 +108,8 @@ export class CommandCluster {
     this.#firstFile = JSON.stringify(usesPod ? { ...first, ...podEntries(cluster) } : first)
     this.#files = usesPod ? [] : [...ofRun, ...(keepsCaller ? ofCaller : [])]
     this.#ofCaller = { KOBE_CALLER_CONTEXT: own.context, KOBE_CALLER_KUBECONFIG: ofCaller.join(delimiter) }
-    this.#isCurrent = usesPod || run['current-context'] === context
+    this.#isCurrent = usesPod || (run['current-context'] === context && !isOther)
+    this.#overrides = (kubeconfig) => overridesIn(env, context, kubeconfig, usesPod)
   }
 
   /**
@@ -101,8 +121,9 @@ export class CommandCluster {
   open(command: readonly string[], node = ''): { variables: Record<string, string>; close(): void } {
     let name = hash('sha256', JSON.stringify([node, command]))
     while (this.#inUse.has(name)) name = hash('sha256', name)
-    const files = [...this.#write(name), ...this.#files]
-    const own = files.length > 0 && { KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: this.context }
+    const selecting = this.#write(name)
+    const KUBECONFIG = [...selecting, ...this.#files, ...(this.#files.length > 0 ? selecting : [])].join(delimiter)
+    const own = KUBECONFIG !== '' && { KUBECONFIG, KOBE_KUBE_CONTEXT: this.context, ...this.#overrides(KUBECONFIG) }
     this.#inUse.add(name)
     return { variables: { ...this.#ofCaller, ...own }, close: () => this.#inUse.delete(name) }
   }

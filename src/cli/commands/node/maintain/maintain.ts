@@ -1,6 +1,7 @@
 /** Implements `kobe node maintain` and `kobe node retire`. It connects a run to the terminal, the signals and the programs of this machine. */
 
 import { hostname } from 'node:os'
+import { processEnv } from '../../../../config.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
 import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
@@ -62,7 +63,7 @@ export async function connect(
     ? clusterNameOf(request, cluster, await clusterId(cluster))
     : cluster.context
   const files = { ofRun: choice.files, ofCaller: defaultKubeconfigs(context) }
-  const commandCluster = new CommandCluster({ ...cluster, context: name }, files)
+  const commandCluster = new CommandCluster({ ...cluster, context: name }, files, processEnv())
   const terminal = { context, request, cluster, commandCluster, ending: new AbortController() }
   return {
     terminal,
