@@ -96,3 +96,15 @@ function resolveAliases(file: UserFile, document: Document): unknown {
     throw syntaxError(file, line, 'an alias (*name) has no anchor or expands too often; quote text that starts with *')
   }
 }
+
+/** Returns the document's value with each number, boolean and null as the text that the user wrote, so that `0755` and `1.10` stay as they are. */
+export async function valueAsWritten(document: Document): Promise<unknown> {
+  const { visit } = await import('yaml')
+  const copy = document.clone()
+  visit(copy, {
+    Scalar(role, scalar) {
+      if (role !== 'key' && typeof scalar.value !== 'string' && scalar.source) scalar.value = scalar.source
+    },
+  })
+  return copy.toJS()
+}

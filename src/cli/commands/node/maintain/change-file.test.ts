@@ -5,6 +5,8 @@ import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { startCliBench } from '../../../../../test/support/harness/cli-bench.ts'
 import { ROOT } from '../../../../../test/support/run.ts'
+import type { CommandContext } from '../../../define-command.ts'
+import { readChangeFile } from './change-file.ts'
 
 const FILE = `change: os-updates
 command: [./patch.sh, "{node}"]
@@ -76,4 +78,14 @@ test('the schema accepts that file, and refuses what Kobe refuses', () => {
   const validate = new Ajv({ allowUnionTypes: true }).compile(schema)
   const files = [FILE, FILE.replace('30d', '30'), FILE.replace('olderThan', 'abort')]
   expect(files.map((file) => validate(parse(file)))).toEqual([true, false, false])
+})
+
+test('words stay as they are written, also behind an alias', async () => {
+  await using bench = await startCliBench({})
+  const words = ['9.0', '0755', '007', '1234e5', '0x1F', '+1', 'true', 'null', '.inf', '12345678901234567890']
+  const file = `change: &name 2027.10\nreason: 0815\nzone: [01, *name]\ncommand: [${words.join(', ')}]`
+  writeFileSync(join(bench.dir, 'change.yaml'), file)
+  const flags = { args: [], options: { file: 'change.yaml' }, rest: [] }
+  const { input } = await readChangeFile({ cwd: bench.dir } as CommandContext, flags)
+  expect(input).toMatchObject({ rest: words, options: { change: '2027.10', reason: '0815', zone: ['01', '2027.10'] } })
 })

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path'
 import { closest } from '../../../../base/closest.ts'
 import { isRecord } from '../../../../base/is-record.ts'
 import { type FieldPath, type ParsedFile, readUserFile } from '../../../../client/user-file.ts'
-import { parseYaml } from '../../../../client/user-yaml.ts'
+import { parseYaml, valueAsWritten } from '../../../../client/user-yaml.ts'
 import type { Wave } from '../../../../core/maintain/rounds/plan-round.ts'
 import {
   type CommandContext,
@@ -28,6 +28,9 @@ export interface ChangeFile {
   parse<T>(parser: () => T): T
 }
 
+/** `written` has the shape of `value`, with the text of each word where YAML would see a number or a boolean. */
+type WrittenFile = ParsedFile & { readonly written: unknown }
+
 function requireKnown(file: ParsedFile, path: FieldPath, value: object, known: readonly string[]): void {
   const key = Object.keys(value).find((one) => !known.includes(one))
   if (key === undefined) return
@@ -50,10 +53,13 @@ function requireKnown(file: ParsedFile, path: FieldPath, value: object, known: r
 const durationMs = (text: unknown): number | undefined =>
   typeof text === 'string' ? (/^0[smh]$/.test(text) ? 0 : parseTypedDuration(text)) : undefined
 
-function textAt(file: ParsedFile, path: FieldPath, value: unknown, type: FileKey['type']): string {
+function textAt(file: WrittenFile, path: FieldPath, value: unknown, type: FileKey['type']): string {
   if (type === 'duration' && durationMs(value) === undefined)
     throw file.mistake(path, 'must be a duration with a unit', 'write it like 90s, 30m, 12h or 30d')
-  if (typeof value === 'string' || (type === 'amount' && Number.isSafeInteger(value))) return String(value)
+  if (typeof value === 'string') return value
+  const written = path.reduce((parent, key) => (parent as Record<PropertyKey, unknown> | null)?.[key], file.written)
+  // Null after a key says that the option has no value, and only in a command is it a word.
+  if (typeof written === 'string' && (value !== null || path[0] === 'command')) return written
   throw file.mistake(
     path,
     'must be text',
@@ -71,7 +77,7 @@ function listAt(file: ParsedFile, path: FieldPath, value: unknown, example: stri
   throw file.mistake(path, 'must be a list that is not empty', `write it like ${example}`)
 }
 
-function textsAt(file: ParsedFile, name: string, type: FileKey['type']): string[] {
+function textsAt(file: WrittenFile, name: string, type: FileKey['type']): string[] {
   const value = file.value[name]
   if (!Array.isArray(value)) return [textAt(file, [name], value, type)]
   if (value.length === 0) throw file.mistake([name], 'is an empty list', 'remove it')
@@ -82,7 +88,7 @@ const withSourcesIn = (folder: string, receiver: string): string =>
   receiver.replace(/(?<==file:)[^,]+/g, (path) => resolve(folder, path))
 
 /** Returns the value as the parser of the command line would have it. A path is meant from the file's folder. */
-function optionAt(file: ParsedFile, name: string, { type, isList }: FileKey, folder: string): unknown {
+function optionAt(file: WrittenFile, name: string, { type, isList }: FileKey, folder: string): unknown {
   const value = file.value[name]
   // Only a flag that is on by default has to be turned off.
   if (type === 'flag') return flagAt(file, [name], value) || (name === 'settleEveryNode' ? false : undefined)
@@ -91,7 +97,7 @@ function optionAt(file: ParsedFile, name: string, { type, isList }: FileKey, fol
   return name === 'kubeconfig' || name === 'report' ? resolve(folder, text) : text
 }
 
-function waveAt(file: ParsedFile, path: FieldPath, wave: unknown): Wave {
+function waveAt(file: WrittenFile, path: FieldPath, wave: unknown): Wave {
   if (!isRecord(wave))
     throw file.mistake(path, 'must be a mapping of fields', 'write it like {contexts: [dev], bakeTime: 12h}')
   requireKnown(file, path, wave, Object.keys(WAVE_KEYS))
@@ -108,7 +114,7 @@ function waveAt(file: ParsedFile, path: FieldPath, wave: unknown): Wave {
   }
 }
 
-function wavesOf(file: ParsedFile): Wave[] | undefined {
+function wavesOf(file: WrittenFile): Wave[] | undefined {
   const { waves } = file.value
   if (waves === undefined) return undefined
   const stray = ['context', ...OF_ONE_CLUSTER].find((key) => key in file.value)
@@ -135,15 +141,15 @@ function unknownContext(file: ParsedFile, path: FieldPath, name: string, known: 
 function requireContexts(
   context: CommandContext,
   file: ParsedFile,
-  input: CommandInput,
+  { input, flags }: { input: CommandInput; flags: CommandInput },
   waves: readonly Wave[] | undefined,
 ): void {
   const named = waves?.flatMap(({ contexts }, wave) =>
     contexts.map((name, at): [FieldPath, unknown] => [['waves', wave, 'contexts', at], name]),
   )
-  const entries =
-    named ??
-    (file.value['context'] === (input.options.context ?? null) ? [[['context'], file.value['context']] as const] : [])
+  const { context: own } = input.options
+  const isOfFile = own !== undefined && !('context' in flags.options)
+  const entries = named ?? (isOfFile ? [[['context'], own] as const] : [])
   const known = entries.length === 0 ? [] : contextsOf(clusterChoice(context, input))
   for (const [at, [path, name]] of entries.entries()) {
     if (entries.findIndex(([, other]) => other === name) < at)
@@ -160,7 +166,8 @@ function requireInWaves(only: string | undefined, waves: readonly Wave[] | undef
 
 export async function readChangeFile(context: CommandContext, flags: CommandInput): Promise<ChangeFile> {
   const path = stringOption(flags, 'file') ?? ''
-  const file = await parseYaml(readUserFile(path, { flag: '--file', cwd: context.cwd }))
+  const parsed = await parseYaml(readUserFile(path, { flag: '--file', cwd: context.cwd }))
+  const file = { ...parsed, written: await valueAsWritten(parsed.document) }
   const folder = path === '-' ? context.cwd : dirname(resolve(context.cwd, path))
   requireKnown(file, [], file.value, [...FILE_KEYS.keys(), 'command', 'waves'])
   if (file.value['change'] === undefined)
@@ -171,10 +178,10 @@ export async function readChangeFile(context: CommandContext, flags: CommandInpu
   const options = { ...Object.fromEntries(own.filter(([, value]) => value !== undefined)), ...flags.options }
   const { command } = file.value
   const words = command === undefined ? [] : listAt(file, ['command'], command, '[./patch.sh, "{node}"]')
-  const rest = words.map((word, at) => textAt(file, ['command', at], word, 'amount'))
+  const rest = words.map((word, at) => textAt(file, ['command', at], word, 'text'))
   const input = { args: flags.args, options, rest: flags.rest.length > 0 ? flags.rest : rest }
   const waves = wavesOf(file)
-  requireContexts(context, file, input, waves)
+  requireContexts(context, file, { input, flags }, waves)
   requireInWaves(stringOption(input, 'context'), waves)
   function parse<T>(parser: () => T): T {
     try {

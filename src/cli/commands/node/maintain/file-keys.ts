@@ -47,7 +47,7 @@ export const MAX_CLUSTERS = 100
 const DURATION = { type: 'string', pattern: '^\\d+(\\.\\d+)? ?[a-z]' }
 const TYPES = {
   flag: { type: 'boolean' },
-  text: { type: 'string' },
+  text: { type: ['string', 'number', 'boolean'] },
   duration: DURATION,
   amount: { type: ['string', 'integer'] },
 }
@@ -74,7 +74,7 @@ export const changeFileSchema = (): object => ({
   properties: {
     command: {
       type: 'array',
-      items: { type: ['string', 'integer'] },
+      items: TYPES.text,
       minItems: 1,
       description: 'the program and its arguments, to run for each node',
     },
