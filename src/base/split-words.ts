@@ -9,5 +9,8 @@ export function splitWords(line: string): string[] | undefined {
   if (line.replace(WORD, '').trim() !== '') return undefined
   const unquoted = ([, single, double, escaped, plain]: RegExpExecArray): string | undefined =>
     single ?? double?.replace(/\\(["\\$`])/g, '$1') ?? escaped ?? plain
-  return (line.match(WORD) ?? []).map((word) => [...word.matchAll(PART)].map(unquoted).join(''))
+  return wordsAsTyped(line).map((word) => [...word.matchAll(PART)].map(unquoted).join(''))
 }
+
+/** Returns the words of a line with their quotes and backslashes. */
+export const wordsAsTyped = (line: string): string[] => line.match(WORD) ?? []

@@ -14,7 +14,7 @@ import type { CommandOutcome } from '../core/maintain/record.ts'
 import type { CommandValues } from '../core/maintain/targets.ts'
 import { valuesOf } from '../core/maintain/targets.ts'
 import { mapConcurrently } from '../kube/map-concurrently.ts'
-import type { Caller } from './caller.ts'
+import type { Captured } from './caller.ts'
 import type { Answers } from './choose-nodes.ts'
 import type { RunStore } from './run-store.ts'
 import type { Session } from './session.ts'
@@ -40,17 +40,17 @@ async function askEach(
   { caller, request, store }: AskingSession,
   { command, tolerated = 0 }: { command: readonly string[]; tolerated?: number },
   nodes: readonly Node[],
-  refuses: (outcome: CommandOutcome, values: CommandValues, stdout: readonly string[]) => boolean,
+  refuses: (captured: Captured, values: CommandValues) => boolean,
 ): Promise<Answer[]> {
   const task = { command, timeoutMs: askTimeoutMs(store.record.options), signal: caller.cancel }
   let refusals = 0
   const all = nodes.map((node) => valuesOf(node, request.verb === 'retire'))
   const answers = await mapConcurrently(all, AT_A_TIME, async (values): Promise<Answer[]> => {
     if (refusals > tolerated || caller.cancel.aborted) return []
-    const { outcome, stdout, line } = await caller.capture({ ...task, values })
-    const isRefusal = refuses(outcome, values, stdout)
+    const captured = await caller.capture({ ...task, values })
+    const isRefusal = refuses(captured, values)
     if (isRefusal) refusals += 1
-    return [{ values, outcome, isRefusal, lastLine: line }]
+    return [{ values, outcome: captured.outcome, isRefusal, lastLine: captured.line }]
   })
   caller.cancel.throwIfAborted()
   return answers.flat()
@@ -61,16 +61,6 @@ function describeAnswer({ values, outcome, lastLine }: Answer): string {
   return `${values.node}: ${what}${lastLine && ` (${lastLine})`}`
 }
 
-export function warnOfShellSyntax(caller: Pick<Caller, 'say'>, option: string, command: readonly string[]): void {
-  // The search stops at `ssh`, because a shell operator after it is interpreted by the node's shell and needs no warning.
-  const operator = command.find((word) => /^(\|\|?|&&|;|>|<)$|(^|\/)ssh$/.test(word))
-  if (operator?.endsWith('ssh') === false)
-    caller.say(
-      'Warning',
-      `${option} has no shell, so "${operator}" is only an argument; for a shell, write: sh -c '...'`,
-    )
-}
-
 /** Returns the nodes of these answers for a `--skip`, unless one is a control node. */
 function toSkip(nodes: readonly Node[], answers: readonly Answer[]): RunError['advice']['skip'] {
   const names = answers.map(({ values }) => values.node)
@@ -78,9 +68,16 @@ function toSkip(nodes: readonly Node[], answers: readonly Answer[]): RunError['a
   return hasControlNode ? undefined : { nodes: names, resumes: false }
 }
 
+/** Python, Node.js and many other programs also exit with 1 when they crash, but then they print why. */
+const givesNoAnswer = ({ outcome, line }: Captured): boolean => outcome !== 0 && (outcome !== 1 || line !== '')
+
+const HOW_TO_ANSWER =
+  'make it exit with 0 for a node that needs work, and with 1 and nothing on stderr for one that does not'
+const SILENCE_SSH = 'if that text is a login banner or a warning of ssh, add `-o LogLevel=ERROR` to ssh'
+
 /**
- * Runs the `--only-if` command for each node. Exit code 1 means that the node needs no work.
- * @throws RunError if the command ends with anything but exit code 0 or 1, unless `--max-failed` allows that.
+ * Runs the `--only-if` command for each node. Exit code 1 without output on stderr means that the node needs no work.
+ * @throws RunError if the command gives no answer, unless `--max-failed` allows that.
  */
 export async function askOnlyIf(
   session: AskingSession,
@@ -88,27 +85,28 @@ export async function askOnlyIf(
   nodes: readonly Node[],
 ): Promise<Answers> {
   const { record } = session.store
-  warnOfShellSyntax(session.caller, '--only-if', onlyIf)
   session.caller.say('Step', `running --only-if for ${plural(nodes.length, 'node')}`)
   const tolerated = roomForFailures(record, nodes)
-  const answers = await askEach(session, { command: onlyIf, tolerated }, nodes, (code) => code !== 0 && code !== 1)
+  const answers = await askEach(session, { command: onlyIf, tolerated }, nodes, givesNoAnswer)
   const refusals = answers.filter(({ isRefusal }) => isRefusal)
   const skip = toSkip(nodes, refusals)
   if (refusals.length > (skip === undefined ? 0 : tolerated))
     throw quotingRefusal(
       'the run is refused, because --only-if gave no answer',
       refusals.map(describeAnswer).join('; '),
-      `make it exit with 0 for a node that needs work, and with 1 for one that does not; nothing was changed`,
+      [HOW_TO_ANSWER, refusals.some(({ outcome }) => outcome === 1) ? SILENCE_SSH : [], 'nothing was changed']
+        .flat()
+        .join('; '),
       skip,
     )
   return {
     unneeded: answers
-      .filter(({ outcome }) => outcome === 1)
-      .map(({ values, lastLine }) => ({ node: values.node, why: lastLine })),
+      .filter(({ outcome, isRefusal }) => outcome === 1 && !isRefusal)
+      .map(({ values }) => ({ node: values.node, why: '--only-if exited with 1' })),
     // The command's output is left out, because this text is stored in the cluster.
     unanswered: refusals.map(({ values, outcome }) => ({
       node: values.node,
-      why: `--only-if gave no answer: ${describeEnding(outcome)}`,
+      why: `--only-if gave no answer: ${describeEnding(outcome)}${outcome === 1 ? ', and printed an error' : ''}`,
     })),
   }
 }
@@ -126,7 +124,7 @@ export async function requirePlaysFor(session: AskingSession, nodes: readonly No
     session,
     { command: command.toSpliced(1, 0, '--list-hosts') },
     nodes,
-    (outcome, values, stdout) => outcome !== 0 || !reachesNode(limit, values, stdout),
+    ({ outcome, stdout }, values) => outcome !== 0 || !reachesNode(limit, values, stdout),
   )
   const missed = answers.filter(({ isRefusal }) => isRefusal)
   const skip = toSkip(nodes, missed)

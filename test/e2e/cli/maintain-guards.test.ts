@@ -128,8 +128,9 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
 
   test('a command that reboots another node stops the run, and a resume accepts that', async () => {
     await using world = await startMaintainWorld(cli)
+    await expectEnd(world.shell('kobe node maintain --yes -- ./patch.sh {name}'), 2, '{name}, which is no placeholder')
     world.script('worker-1', 'hold')
-    const run = world.shell('kobe node maintain --yes --settle-time 0s --soak 0s -- ./patch.sh {name}')
+    const run = world.shell('kobe node maintain --yes --settle-time 0s --soak 0s -- ./patch.sh')
     await run.runsFor('worker-1')
     await world.reboot('worker-3')
     world.release('worker-1')
@@ -156,12 +157,12 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
       'worker-1: it exited with 255 (no route)',
     )
     await expectEnd(world.maintain(`--only-if 'tail -f /dev/null' --ask-timeout 1s`), 11, 'ended at --ask-timeout')
-    await expectEnd(world.maintain(`--only-if 'false | true'`), 0, 'has no shell')
-    world.write('ask.sh', '#!/bin/sh\necho "$2" >&2; [ $1 = worker-2 ]')
+    await expectEnd(world.maintain(`--only-if 'false | true'`), 2, 'has no shell')
+    const crash = world.maintain(`--only-if 'sh -c "echo No module named apt >&2; exit 1"'`)
+    await expectEnd(crash, 11, 'worker-1: it exited with 1 (No module named apt)', 'LogLevel=ERROR')
+    world.write('ask.sh', '#!/bin/sh\n[ "$1 $2" = \'worker-2 is $current\' ]')
     world.script('worker-2', 'exit 1')
-    expect(await expectEnd(world.maintain(`--only-if './ask.sh {node} "is $current"'`), 9)).toMatch(
-      /worker-3 +is \$current/,
-    )
+    await expectEnd(world.maintain(`--only-if './ask.sh {node} "is $current"'`), 9, 'says: worker-1, worker-3.')
     expect(JSON.stringify((await readRun(world.client))?.object)).not.toMatch(/ask\.sh|\$current/)
     world.script('worker-2', '')
     await expectEnd(world.maintain('--resume --only-if false'), 0, '1 of 1 node done.')

@@ -1,9 +1,7 @@
 /** Implements `kobe node maintain`, whose options may come from a file. A file with waves makes it a round through several clusters. */
 
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { optionOf } from '../../../../core/maintain/checks.ts'
 import type { Wave } from '../../../../core/maintain/rounds/plan-round.ts'
-import { warnOfShellSyntax } from '../../../../runs/ask-nodes.ts'
 import type { Caller } from '../../../../runs/caller.ts'
 import { performRound } from '../../../../runs/rounds/round.ts'
 import type { RoundCaller } from '../../../../runs/rounds/round-caller.ts'
@@ -94,7 +92,6 @@ async function runRound(line: Line, waves: readonly Wave[], flags: CommandInput)
   const { context, input, request } = line
   const only = stringOption(input, 'context')
   const caller = callerOf(line, waves)
-  for (const check of request.checks) warnOfShellSyntax(caller, optionOf(check), check.command)
   warnWithoutPlaceholder(line)
   const { skipGate = false, retryChanged = false } = flags.options
   const outcome = await performRound({ request, waves, only, skipsGate: skipGate, isEdited: retryChanged }, caller)

@@ -111,7 +111,8 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
   },
   'Which nodes': {
     '--only-if <command>': {
-      maintain: 'run this command first for each node: exit code 0 includes the node, and 1 skips it',
+      maintain:
+        'run this command first for each node: exit code 0 includes the node, and 1 without output on stderr skips it',
     },
     '--skip <node>': {
       both: 'leave this worker out, whatever its state; also with --resume; may be repeated',

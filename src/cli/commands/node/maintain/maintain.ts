@@ -2,10 +2,8 @@
 
 import { hostname } from 'node:os'
 import { processEnv } from '../../../../config.ts'
-import { optionOf } from '../../../../core/maintain/checks.ts'
 import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
-import { warnOfShellSyntax } from '../../../../runs/ask-nodes.ts'
 import type { Caller } from '../../../../runs/caller.ts'
 import { clusterId, clusterNameOf } from '../../../../runs/notify.ts'
 import { GRANT_RIGHTS } from '../../../../runs/require-rights.ts'
@@ -88,7 +86,6 @@ export async function runRequest(
   receivers = prepareRequest(context, input, request),
 ): Promise<ExitCode> {
   const { terminal, cluster, caller, report, close } = await connect(context, input, request, receivers)
-  for (const check of request.checks) warnOfShellSyntax(caller, optionOf(check), check.command)
   caller.say('Info', describeCluster(terminal.cluster))
   try {
     const outcome = await performRun(request, cluster, caller)

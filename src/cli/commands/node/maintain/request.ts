@@ -3,7 +3,7 @@
 import { basename } from 'node:path'
 import { DNS_LABEL } from '../../../../api/field.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { splitWords } from '../../../../base/split-words.ts'
+import { splitWords, wordsAsTyped } from '../../../../base/split-words.ts'
 import type { RunCheck } from '../../../../core/maintain/checks.ts'
 import { withNames } from '../../../../core/maintain/checks.ts'
 import type { MaintainRequest } from '../../../../core/maintain/maintain-request.ts'
@@ -91,6 +91,14 @@ function requireCommand({ options, rest }: CommandInput, example: string): void 
     throw usageError('the command is missing', `add it after \`--\`, as in \`kobe node ${example}\``)
 }
 
+/** A script that ignores a misspelt placeholder would exit with 0, and every node would count as patched. */
+function refuseUnknownPlaceholder({ rest }: CommandInput): void {
+  if (rest.some((word) => hasPlaceholder(word) || /\{machine\}|KOBE_NODE/.test(word))) return
+  const [unknown] = rest.flatMap((word) => /^(?:\S*[=@])?(\{(?!context\})[\w-]+\})$/.exec(word)?.[1] ?? [])
+  if (unknown !== undefined)
+    throw usageError(`the command has ${unknown}, which is no placeholder`, 'name the node with {node} or {address}')
+}
+
 function refuseStandingDamage({ options }: CommandInput): void {
   if (options.scheduled && options.acceptDamage && !options.resume)
     throw usageError(
@@ -134,12 +142,24 @@ export const durationOrZero = (input: CommandInput, name: StringOptionName): str
   /^0[smh]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
 
 const EXAMPLES = {
-  '--only-if': 'ssh {node} test -f /var/run/reboot-required',
+  '--only-if': 'ssh -o LogLevel=ERROR {node} test -f /var/run/reboot-required',
   '--healthy-if': './p99-below 300ms',
   '--next-if': './probe {node}',
 }
 
+/** Without a shell, only the first program of a pipe would run, and its exit code would pass for the answer. */
+function refuseShellSyntax(option: string, line: string): void {
+  // The search stops at `ssh`, because the node's shell interprets an operator after it.
+  const operator = wordsAsTyped(line).find((word) => /^(\|\|?|&&|;|>|<)$|(^|\/)ssh$/.test(word))
+  if (operator?.endsWith('ssh') === false)
+    throw usageError(
+      `${option} has no shell, so "${operator}" would only be an argument`,
+      `write it like ${option} 'sh -c "..."', or put "${operator}" in quotes if you mean the argument`,
+    )
+}
+
 function commandOf(option: keyof typeof EXAMPLES, line: string): string[] {
+  refuseShellSyntax(option, line)
   const words = splitWords(line)
   if (words?.[0]) return words
   throw usageError(
@@ -220,6 +240,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
   if (verb === 'maintain') requireCommand(input, 'maintain -- ./patch.sh {node}')
   refuseContradictions(input)
   refuseStandingDamage(input)
+  refuseUnknownPlaceholder(input)
   // The run reads it again by the API server's clock, but a mistake should not wait for the connection.
   parseUntil(stringOption(input, 'until'), Date.now())
   const flag = (name: OptionName): boolean | undefined =>

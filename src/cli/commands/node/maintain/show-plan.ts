@@ -1,5 +1,6 @@
 /** Prints the plan of a run, and builds the confirmation question that follows it. */
 
+import { MAX_NAMED_NODES } from '../../../../api/node-outcomes.ts'
 import type { ManagedCluster } from '../../../../api/v1alpha1/managed-cluster.ts'
 import { plural } from '../../../../base/plural.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
@@ -28,10 +29,9 @@ export function warnWithoutPlaceholder({
 
 function printSkipped(context: Terminal['context'], skipped: Choice['skipped']): void {
   if (!isText(context) || skipped.length === 0) return
-  context.output.section(
-    ['NOT NEEDED, AS --only-if SAYS', 'ITS LAST LINE ON STDERR'],
-    skipped.map(({ node, why }) => [node, why || '-']),
-  )
+  const names = skipped.map(({ node }) => node)
+  const shown = someOf(names, context.format === 'wide' ? names.length : MAX_NAMED_NODES)
+  context.output.say('', `Not needed, as --only-if says: ${shown}.`)
   context.output.line()
 }
 

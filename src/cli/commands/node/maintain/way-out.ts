@@ -9,11 +9,11 @@ import { EXIT, UserError } from '../../../user-error.ts'
 import { type TypedRequest, wordsOf } from './request.ts'
 
 /**
- * Returns a check's words as one option value. Kobe splits that value without a shell, so only spaces, quotes and
- * backslashes need quoting. Double quotes are used because the whole value is printed inside single ones.
+ * Returns a check's words as one option value. Kobe splits that value without a shell, so only spaces, quotes,
+ * backslashes and a shell's operators need quoting. Double quotes are used because the whole value is printed inside single ones.
  */
 const asOptionValue = (words: readonly string[]): string =>
-  words.map((word) => (/^[^\s'"\\]+$/.test(word) ? word : `"${word.replace(/["\\]/g, '\\$&')}"`)).join(' ')
+  words.map((word) => (/^(?![|&;<>]+$)[^\s'"\\]+$/.test(word) ? word : `"${word.replace(/["\\]/g, '\\$&')}"`)).join(' ')
 
 /**
  * Returns the command line that resumes the run with these options. Kobe stores neither the command nor the checks, so
