@@ -107,6 +107,8 @@ export interface Caller {
   readonly receivers: readonly RunReceiver[]
   /** Returns why no further node may begin now, for a reason outside of the cluster. It acts as a freeze does. */
   readonly hold?: () => string | undefined
+  /** Returns a script of the command that has changed since the request was made. No node gets the command from then on. */
+  readonly editedScript?: (() => string | undefined) | undefined
   /** Returns the time of `--until` by the cluster's clock, which is known only after the first response. */
   until(): number | undefined
   surroundings(): Promise<Surroundings>
@@ -133,6 +135,6 @@ export interface Caller {
     readonly log: Log
     readonly request: typeof request
     readonly startHost: typeof startPrivateHost
-    digestFor(id: string): string
+    digestOf(text: string, salt: string): string
   }
 }

@@ -34,6 +34,8 @@ interface Choosing {
   readonly renew: (() => Pick<RunRecord, 'id' | 'startedAt' | 'options'>) | undefined
   /** Set if the run chooses its nodes again whatever it has left, as at the start of a round. */
   readonly mustRenew: boolean
+  /** Set if the nodes that have had the change get it again, because the user has edited a file that Kobe cannot see. */
+  readonly repeatsAll: boolean
   readonly signal: AbortSignal
 }
 
@@ -101,12 +103,14 @@ function nodeToRepeat(record: RunRecord, plan: RolloutPlan, due: readonly string
 }
 
 /** Chooses those nodes of the plan that need work. A suspect node, or one with an unfinished command, stays chosen and is not asked. */
-async function narrow({ runner, store, nodes, ask, signal }: Choosing, plan: RolloutPlan): Promise<Choice> {
+async function narrow({ runner, store, nodes, ask, signal, repeatsAll }: Choosing, plan: RolloutPlan): Promise<Choice> {
   const { record } = store
   if (plan.refused !== undefined) return { plan, skipped: [] }
   const byName = nodesByName(nodes)
   const now = runner.clock.now()
-  const recent = new Set(nodes.filter((node) => hasHadChange(record, node, now)).map(({ metadata }) => metadata.name))
+  const recent = new Set(
+    nodes.filter((node) => !repeatsAll && hasHadChange(record, node, now)).map(({ metadata }) => metadata.name),
+  )
   const selected = [...new Set([...nodesOfPlan(plan).filter((name) => !recent.has(name)), ...record.commands.keys()])]
   const isExcluded = ({ metadata: { name, annotations } }: Node): boolean =>
     record.commands.has(name) ||

@@ -5,7 +5,7 @@ import { hasReadyCondition } from '../api/node-facts.ts'
 import { accountOf } from '../core/maintain/account.ts'
 import { outdatedNodes } from '../core/maintain/changed-command.ts'
 import { completePlan } from '../core/maintain/complete-plan.ts'
-import { refusal } from '../core/maintain/maintain-request.ts'
+import { editedError, refusal } from '../core/maintain/maintain-request.ts'
 import { plannedNodes } from '../core/maintain/next-night.ts'
 import { nodesByName } from '../core/maintain/node-changes.ts'
 import { refuseUnfinished } from '../core/maintain/prepare.ts'
@@ -61,6 +61,8 @@ export async function claim(session: Claiming, plan: RolloutPlan, nodes: readonl
   const observed = { nodes: fresh, traced: fresh.filter(hasTraces), now: cluster.clock.now() }
   requireAccepted(completePlan({ plan, request, record: store.record, overtaken, ...observed }))
   caller.cancel.throwIfAborted()
+  const script = caller.editedScript?.()
+  if (script !== undefined) throw editedError(script, 'repeat your command line')
   refuseFrozen(session.lock.requests)
   await markBegun(session)
   await settleFormerRun(session, fresh)

@@ -9,6 +9,7 @@ import type { Node } from '../api/builtin/node.ts'
 import { parseDuration } from '../api/duration.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../base/error-message.ts'
+import { joinDigest } from '../core/maintain/command-digest.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/complete-plan.ts'
 import { refuseEarlierSuspects } from '../core/maintain/earlier-suspects.ts'
 import { aheadOf } from '../core/maintain/going-ahead.ts'
@@ -92,10 +93,19 @@ function refusalOf({ context, server }: RunCluster, error: unknown): RunError | 
   return fix ? new RunError('Denied', `cannot use the cluster of context ${context} at ${server}`, { fix }) : undefined
 }
 
-/** The arguments may contain a secret, so their digest is salted, slow to compute, and too short to identify a long secret. */
-export const digestOf = ({ command }: MaintainRequest, { virtual }: Pick<Caller, 'virtual'>, salt: string): string =>
-  virtual?.digestFor(salt) ??
-  scryptSync(JSON.stringify(command), salt, 4, { N: 2 ** 16, maxmem: 2 ** 27 }).toString('hex')
+/** The arguments and the scripts may contain a secret, so their digest is salted, slow to compute, and too short to identify a long secret. */
+export function digestOf(
+  { command, scripts }: MaintainRequest,
+  { virtual }: Pick<Caller, 'virtual'>,
+  salt: string,
+): string {
+  const slowly = (text: string): string =>
+    virtual?.digestOf(text, salt) ?? scryptSync(text, salt, 4, { N: 2 ** 16, maxmem: 2 ** 27 }).toString('hex')
+  return joinDigest(
+    slowly(JSON.stringify(command)),
+    scripts && (scripts.files.length > 0 ? slowly(scripts.content) : ''),
+  )
+}
 
 function circumstancesOf({ request, cluster, caller }: Session, nodes: readonly Node[]): Circumstances {
   // A round has computed the digest already, which takes 64 MiB and would stall its other runs.
@@ -110,6 +120,7 @@ async function startRunner(
   const { request, cluster, caller, store, lock } = run
   const timeoutMs = parseDuration(store.record.options.commandTimeout) ?? 0
   const call = { command: request.command, timeoutMs, signal: caller.kill }
+  const isHalted = (): boolean => caller.editedScript?.() !== undefined
   const runner = await OperationRunner.start({
     ...run,
     ...cluster,
@@ -119,8 +130,12 @@ async function startRunner(
     startHost: caller.virtual?.startHost,
     leftOut: untouchableNodes(nodes, await caller.surroundings()),
     retried: request.retry,
-    run: (node, storeOutcome) =>
-      caller.runCommand({ ...call, storeOutcome, values: valuesOf(node, request.verb === 'retire') }),
+    isHalted,
+    // The script may also be edited between the planner's decision and the start of the command.
+    run: async (node, storeOutcome) =>
+      isHalted()
+        ? 'NotStarted'
+        : await caller.runCommand({ ...call, storeOutcome, values: valuesOf(node, request.verb === 'retire') }),
   })
   lock.reconnect = () => {
     cluster.client.disconnect()
@@ -200,6 +215,7 @@ async function makePlan(run: Session & Found & Pick<Run, 'runner' | 'store'>, no
     store,
     nodes,
     ask: onlyIf && ((asked) => askOnlyIf(run, onlyIf, asked)),
+    repeatsAll: request.retriesChanged && request.mode === 'start',
     mustRenew: inRound?.choosesNodes === true,
     renew:
       isNextNight && inRound?.choosesNodes !== false

@@ -11,8 +11,8 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** Returns true if `program` is the path of an executable file, or the name of one on the PATH. Windows has other lookup rules. */
-export function canFindProgram(program: string, cwd: string): boolean {
+/** Returns the executable file that `program` is the path of, or that has its name on the PATH. Windows has other lookup rules. */
+export function findProgram(program: string, cwd: string): string | undefined {
   const folders = program === basename(program) ? (processEnv()['PATH'] ?? '').split(delimiter) : ['']
-  return folders.some((folder) => isExecutable(resolve(cwd, folder, program)))
+  return folders.map((folder) => resolve(cwd, folder, program)).find(isExecutable)
 }

@@ -13,7 +13,7 @@ import type { CommandContext } from '../define-command.ts'
 import { type EndingSignal, SIGNALS_TO_FORCE } from '../interrupt.ts'
 import type { Output } from '../terminal/output.ts'
 import { UserError } from '../user-error.ts'
-import { canFindProgram } from './find-program.ts'
+import { findProgram } from './find-program.ts'
 import { trackProcessTree } from './process-tree.ts'
 
 export const DEFAULT_GRACE_PERIOD_MS = 10_000
@@ -37,7 +37,7 @@ export async function runChild(
   { variables, gracePeriodMs, stop }: ChildOptions,
 ): Promise<number> {
   // Node.js starts every program with the default action for SIGHUP, so the protection of `nohup` has to be renewed.
-  const needsNohup = ignoresHangup && ['nohup', program].every((name) => canFindProgram(name, cwd))
+  const needsNohup = ignoresHangup && ['nohup', program].every((name) => findProgram(name, cwd))
   const options = { cwd, env: { ...processEnv(), ...variables }, stdio: 'inherit' } as const
   let child: ChildProcess
   try {

@@ -10,6 +10,7 @@ import { lateRebootOf } from '../nodes/state/command.ts'
 import { named } from '../nodes/state/problem.ts'
 import { note } from '../nodes/state/step.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
+import { describeScripts } from './command-digest.ts'
 import { lastTurnOf, usualTurn } from './last-turn.ts'
 import { abandonedCommandOn, takeOverCordon } from './left-cordon.ts'
 import type { MaintainRequest } from './maintain-request.ts'
@@ -149,13 +150,13 @@ export function withResumeOutlook(plan: RolloutPlan, failures: string): RolloutP
 
 function secondTurns(record: RunRecord): RolloutPlan['notes'] {
   const nodes = outdatedNodes(record)
-  const message = `the command's arguments have changed, so the nodes that were finished with the former ones get another turn at the end: ${named(nodes)}`
+  const message = `the command's arguments or script have changed, so the nodes that were finished with the former ones get another turn at the end: ${named(nodes)}`
   return nodes.length === 0 ? [] : [note(NodeReason.Resumed, message, 'Warning')]
 }
 
 function formerCommands(record: RunRecord): RolloutPlan['notes'] {
   const nodes = nodesLeftWithOtherCommand(record)
-  const message = `these nodes got another command or other arguments, and do not get the present ones unless you add --retry NODE or --retry-changed: ${named(nodes)}`
+  const message = `these nodes got another command, script or arguments, and do not get the present ones unless you add --retry NODE or --retry-changed: ${named(nodes)}`
   return nodes.length === 0 ? [] : [note(NodeReason.Resumed, message, 'Warning')]
 }
 
@@ -166,10 +167,13 @@ function downAgain({ record, nodes }: Planned): RolloutPlan['notes'] {
 
 function recurrence({ options: { change, isAppliedOnce } }: RunRecord): RolloutPlan['notes'] {
   const how = isAppliedOnce
-    ? 'is applied once, so the nodes that have it are not chosen; to repeat it, add --older-than 1s'
+    ? 'is applied once, so the nodes that have it are not chosen; to repeat it, add --retry-changed'
     : 'recurs, so a node that has had it can get it again'
   return change === undefined ? [] : [note(NodeReason.Entered, `the change ${change} ${how}`)]
 }
+
+const coveredScripts = ({ scripts }: MaintainRequest): RolloutPlan['notes'] =>
+  scripts === undefined ? [] : [note(NodeReason.Entered, describeScripts(scripts))]
 
 export function completePlan(planned: Planned): RolloutPlan {
   const { plan } = planned
@@ -188,6 +192,7 @@ export function completePlan(planned: Planned): RolloutPlan {
         locks,
         ...abandonedCommands(planned).map((message) => note(NodeReason.MaintenanceUnfinished, message, 'Warning')),
         ...recurrence(planned.record),
+        ...coveredScripts(planned.request),
         ...downAgain(planned),
         ...secondTurns(planned.record),
         ...formerCommands(planned.record),

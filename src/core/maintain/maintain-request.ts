@@ -4,6 +4,7 @@ import { parseDuration } from '../../api/duration.ts'
 import { ASK_TIMEOUT } from '../../api/run-defaults.ts'
 import type { WeeklyWindow } from '../../api/v1alpha1/weekly-window.ts'
 import type { RunCheck } from './checks.ts'
+import type { Scripts } from './command-digest.ts'
 import type { RunOptions, RunRecord } from './record.ts'
 import type { Resumption } from './resume.ts'
 import type { Round } from './rounds/round.ts'
@@ -14,6 +15,8 @@ export interface MaintainRequest extends Resumption {
   /** True with `--scheduled`. The mode `start` then becomes `resume` if that option has left an unfinished run. */
   readonly isScheduled: boolean
   readonly command: readonly string[]
+  /** It is absent if the scripts were not read, because the command is not going to run. */
+  readonly scripts?: Scripts
   /** The file name of the command's program. Unlike the arguments, it may be stored. */
   readonly program: string
   /** The `--only-if` command, split into words. Like the main command, it is never stored in the cluster. */
@@ -78,5 +81,12 @@ export const refusal = (message: string, why: string | undefined, fix: string, s
 
 export const quotingRefusal = (message: string, why: string, fix: string, skip?: Advice['skip']): RunError =>
   new RunError('Refused', message, { why, fix, skip, quotesOutput: true })
+
+export const editedError = (script: string, fix: string): RunError =>
+  new RunError('Failed', `${script} has changed, so no further node was begun`, {
+    why: 'the nodes before it have not tested the script as it is now',
+    fix,
+    isUnfinished: true,
+  })
 
 export const invalid = (message: string, fix: string): RunError => new RunError('Invalid', message, { fix })

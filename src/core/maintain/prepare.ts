@@ -7,7 +7,13 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { named } from '../nodes/state/problem.ts'
 import { sameStatus } from '../status-equality.ts'
-import { nodesWithOtherCommand, withChangedCommand } from './changed-command.ts'
+import {
+  appliedCommands,
+  nodesWithOtherCommand,
+  refuseCorrectedChange,
+  withChangedCommand,
+  withDigest,
+} from './changed-command.ts'
 import { commandsThatMayRun, describeOutcome, withFinishedNodes } from './command-stage.ts'
 import { acceptedSuspects } from './earlier-suspects.ts'
 import { isOfChange } from './going-ahead.ts'
@@ -91,10 +97,7 @@ export function refuseOtherChange(request: MaintainRequest, stored: FoundRun): v
  */
 function withCommandOf(request: MaintainRequest, record: RunRecord, { nodes, digestFor }: Circumstances): RunRecord {
   if (record.options.retirement || record.options.drill || request.command.length === 0) return record
-  const next = {
-    ...record,
-    options: { ...record.options, commandDigest: digestFor(saltOf(record.options, record.id)) },
-  }
+  const next = withDigest(record, digestFor(saltOf(record.options, record.id)))
   const repeats =
     request.options.change !== undefined || (request.isScheduled && record.options.program === request.program)
   return repeats ? withChangedCommand(next, nodes) : next
@@ -178,7 +181,12 @@ export function newRecord(
     nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
     commands: acceptedSuspects(request, nodes, now),
   })
-  return withCommandOf(request, record, circumstances)
+  const started = withCommandOf(request, record, circumstances)
+  const { commandDigest } = started.options
+  // A round asks that once for all its clusters.
+  if (commandDigest !== undefined && !request.retriesChanged && !request.inRound)
+    refuseCorrectedChange(changeOf(options), commandDigest, appliedCommands(request, nodes, now))
+  return started
 }
 
 /**

@@ -9,6 +9,7 @@ import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { parseJson } from '../../base/parse-json.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
+import { coversScripts, isSameCommand } from './command-digest.ts'
 import { type AnyTurn, isTurn, lastSuccessOf, lastTurnOf, successAfter } from './last-turn.ts'
 import { isSuspectOfRun, leftCordonsOf, nodesByName } from './node-changes.ts'
 import { changeOf, isFinished, isSameChange, type RunRecord, unprovenNodes, wayOfRun } from './record.ts'
@@ -48,6 +49,8 @@ export const receiptFor = (node: Node, change: string): Receipt | undefined =>
 /** Returns the receipts that the node has after this turn. */
 export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { options }: RunRecord): Receipt[] {
   const change = changeOf(options)
+  // A later run takes a node for a change that is applied once only to correct it, so the earlier success no longer counts.
+  const before = [receiptFor(node, change)].find((one) => !options.isAppliedOnce || one?.run === turn.run)
   const isAssumed = turn.outcome === 'Succeeded' && command?.outcome === 'Assumed'
   const receipt = omitUndefined<Receipt>({
     ...turn,
@@ -56,7 +59,7 @@ export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { optio
     digest: command?.digest ?? options.commandDigest,
     round: options.round,
     command: options.scheduled ? command : undefined,
-    succeededAt: successAfter(receiptFor(node, change), omitUndefined({ ...turn, command })),
+    succeededAt: successAfter(before, omitUndefined({ ...turn, command })),
   })
   return withNewest(receiptsOf(node), receipt)
 }
@@ -151,15 +154,17 @@ export function standingOf(node: Node, change: string, since: number, now: numbe
 
 /**
  * Returns true if the node needs no turn, because it has had the change within `--older-than`, or at all if that is
- * applied once. A node that has had it in the present round needs another turn only if the command has changed since.
+ * applied once. In the present round, and for a change that is applied once, that must have been with the present command.
  */
 export function hasHadChange({ options, startedAt }: RunRecord, node: Node, now: number): boolean {
   const { olderThan, isAppliedOnce, round, commandDigest } = options
   if (isSuspectOfRun(node)) return false
   const own = round === undefined ? undefined : receiptFor(node, changeOf(options))
   if (own !== undefined && own.round === round && (own.outcome === 'Succeeded' || own.outcome === 'Assumed'))
-    return own.digest === commandDigest
+    return isSameCommand(own.digest, commandDigest)
   if (olderThan === undefined && !isAppliedOnce) return false
   const since = olderThan === undefined ? 0 : momentOf(startedAt, 0) - (parseDuration(olderThan) ?? 0)
-  return standingOf(node, changeOf(options), since, now).hasChange
+  const { hasChange, receipt: { digest } = {} } = standingOf(node, changeOf(options), since, now)
+  const isCorrected = isAppliedOnce && coversScripts(digest) && !isSameCommand(digest, commandDigest ?? digest)
+  return hasChange && !isCorrected
 }

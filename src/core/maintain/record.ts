@@ -78,7 +78,7 @@ export interface RunOptions {
   readonly scheduled?: boolean
   /** With `--scheduled` or `--change`, the file name of the program that runs for each node. Its arguments may be secret, and are not stored. */
   readonly program?: string
-  /** In `kobe node maintain`, a salted digest of the present command with its arguments. */
+  /** In `kobe node maintain`, a salted digest of the present command with its arguments and scripts. */
   readonly commandDigest?: string
   readonly overrides?: Overrides
   /** The workers that the user has left out by name. */

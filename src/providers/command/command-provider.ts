@@ -52,6 +52,8 @@ export interface CommandProviderOptions {
   readonly leftOut: ReadonlyMap<string, string>
   /** The time after which no further command may start, in epoch milliseconds. */
   readonly until?: number | undefined
+  /** Returns true if no further command may start, although that time has not come. */
+  readonly isHalted?: () => boolean
   /** The nodes that the user has named with `--retry`. */
   readonly retried?: readonly string[]
   /**
@@ -130,7 +132,7 @@ async function runAndRecord(
 }
 
 export function createCommandProvider(options: CommandProviderOptions): CommandProvider {
-  const { store, leftOut, until, retried = [], clock } = options
+  const { store, leftOut, retried = [], clock } = options
   const resumed = nodesInProgress(store.record)
   const running = new Map<string, Promise<void>>()
   /**
@@ -147,7 +149,7 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
   const set = (name: string, command: CommandRecord | undefined): void => {
     store.record = withCommand(store.record, name, command)
   }
-  const machineOf = (api: ClusterApi, node: Node): Machine => {
+  const machineOf = (api: ClusterApi, node: Node, until: number | undefined): Machine => {
     const { name } = node.metadata
     const isDeleted = started.get(name) === node && !api.nodes.list().includes(node)
     const circumstances = { leftOut: leftOut.get(name), until, isDeleted, isRetried: retried.includes(name) }
@@ -170,7 +172,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
         // A retired machine gets its own ID, because its replacement may have the same name.
         return { ...namedMachine(name), id: `retired/${name}`, ...(hasNode && { nodeName: name }), ...stage }
       })
-    return [...[...nodes.values()].map((node) => machineOf(api, node)), ...retired]
+    const until = options.isHalted?.() ? 0 : options.until
+    return [...[...nodes.values()].map((node) => machineOf(api, node, until)), ...retired]
   }
   const nodesOf = (api: ClusterApi): Map<string, Node> => {
     const inProgress = unfinishedCommands(store.record).flatMap(([name]) => started.get(name) ?? [])
@@ -213,8 +216,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
       withClusterApi(cluster, async (api) => {
         const node = nodesOf(api).get(name)
         if (node === undefined) throw new ProviderError('NotFound', `there is no node ${name}`)
-        if (machineOf(api, node).command?.stage === 'Due') await start(api, node)
-        return machineOf(api, node)
+        if (machineOf(api, node, options.until).command?.stage === 'Due') await start(api, node)
+        return machineOf(api, node, options.until)
       }),
     stop: refuse,
     start: refuse,

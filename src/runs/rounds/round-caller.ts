@@ -43,7 +43,7 @@ export interface ClusterPlan {
   readonly refusal?: RunError | undefined
 }
 
-export interface RoundCaller extends Pick<Caller, 'cancel' | 'receivers' | 'say'> {
+export interface RoundCaller extends Pick<Caller, 'cancel' | 'receivers' | 'say' | 'editedScript'> {
   connect(context: string): Promise<Connection>
   showPlan(round: Round, plans: readonly ClusterPlan[]): Promise<void>
   /** Rejects unless the user accepts the plan, or the abort. */

@@ -1,7 +1,7 @@
 /** Executes the plans of a round: it starts the clusters' runs, holds them, and stops them. */
 
 import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
-import { RunError } from '../../core/maintain/maintain-request.ts'
+import { editedError, RunError } from '../../core/maintain/maintain-request.ts'
 import { changeOf } from '../../core/maintain/record.ts'
 import {
   holdOf,
@@ -137,7 +137,9 @@ export class RoundDriver {
     const observed = this.#observe()
     const [stop] = this.#seats.flatMap((seat) => seat.ousting() ?? [])
     const same = sameClusterError(this.#seats.map(({ watch }) => watch))
-    const error = stop ?? same
+    const script = this.#options.caller.editedScript?.()
+    const error =
+      stop ?? same ?? (script && editedError(script, 'repeat your command line, which begins at the first wave'))
     return error ? { stop: error } : planRound(observed)
   }
 

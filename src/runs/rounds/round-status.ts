@@ -8,6 +8,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { accountOf } from '../../core/maintain/account.ts'
 import { type NodeStanding, standingsOf } from '../../core/maintain/change-standing.ts'
+import { isSameCommand } from '../../core/maintain/command-digest.ts'
 import { isOfChange } from '../../core/maintain/going-ahead.ts'
 import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
 import { changeOf } from '../../core/maintain/record.ts'
@@ -96,7 +97,7 @@ function rowOf(sighting: Sighting, wave: Wave, round: Round): Omit<ClusterRow, '
   const { context, reading } = sighting
   const nodes = sighting.nodes.map((node): NodeStanding => {
     const isOutdated =
-      node.state === 'Done' && node.receipt?.round === round.number && node.receipt.digest !== round.digest
+      node.state === 'Done' && node.receipt?.round === round.number && !isSameCommand(node.receipt.digest, round.digest)
     return isOutdated && !reading?.mark?.ended ? { ...node, state: 'Overdue', outcome: 'Outdated' } : node
   })
   const mark = hasReached(reading?.mark, round) ? reading?.mark : undefined

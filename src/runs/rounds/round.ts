@@ -6,6 +6,7 @@
 import { accountOfLeftOut } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
+import { type AppliedCommand, appliedCommands, refuseCorrectedChange } from '../../core/maintain/changed-command.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { saltOf } from '../../core/maintain/prepare.ts'
 import { receiptFor } from '../../core/maintain/receipts.ts'
@@ -61,14 +62,37 @@ async function reach({ watches, first, asked }: Venue): Promise<void> {
     if (context === (asked.only ?? context)) refuseLiveRun(reading?.live && `in ${context}, ${reading.live}`)
 }
 
-async function highestRound({ watches, asked }: Venue): Promise<number> {
+/** Reads the receipts in all clusters that answer. `highest` is the highest number of a round in any of them. */
+async function readReceipts({
+  watches,
+  asked: { request },
+}: Venue): Promise<{ highest: number; had: AppliedCommand[] }> {
   let highest = 0
-  for (const { cluster } of watches.filter(({ state }) => !state.silence))
-    for (const node of await listNodes(cluster.client)) {
-      const { round } = receiptFor(node, changeOf(asked.request.options)) ?? {}
-      if (Number.isSafeInteger(round)) highest = Math.max(highest, round ?? 0)
-    }
-  return highest
+  const had: AppliedCommand[] = []
+  for (const { cluster, context } of watches.filter(({ state }) => !state.silence)) {
+    const nodes = await listNodes(cluster.client)
+    const rounds = nodes.map((node) => receiptFor(node, changeOf(request.options))?.round ?? 0)
+    highest = Math.max(highest, ...rounds.filter(Number.isSafeInteger))
+    for (const { name, digest } of appliedCommands(request, nodes, cluster.clock.now()))
+      had.push({ name: `${context}/${name}`, digest })
+  }
+  return { highest, had }
+}
+
+/** Returns the round to work on, and whether a cluster knows it already. */
+async function findRound(venue: Venue, marks: readonly RoundMark[]): Promise<{ round: Round; isOpen: boolean }> {
+  const { asked, watches, first } = venue
+  const { highest, had } = await readReceipts(venue)
+  const round = {
+    ...roundOf(asked.request, first.caller, roundToWorkOn(marks, highest, asked.isEdited)),
+    clusters: watches.map(({ context, id }) => ({ context, id })),
+  }
+  const latest = latestRound(marks)
+  const isOpen = latest?.number === round.number
+  if (!isOpen && !asked.isEdited && latest?.ended !== 'Aborted')
+    refuseCorrectedChange(changeOf(asked.request.options), round.digest, had)
+  if (!asked.skipsGate) requireSameClusters(marks, round)
+  return { round, isOpen }
 }
 
 const hasWork = ({ totalNodes, leftOut }: RolloutPlan, { isScheduled }: MaintainRequest): boolean =>
@@ -165,12 +189,7 @@ async function planAndDrive(venue: Venue): Promise<RoundOutcome> {
   await reach(venue)
   const time = endOfWork({ request, ...first })
   const marks = watches.flatMap(({ reading }): RoundMark | [] => reading?.mark ?? [])
-  const round = {
-    ...roundOf(request, first.caller, roundToWorkOn(marks, await highestRound(venue), asked.isEdited)),
-    clusters: watches.map(({ context, id }) => ({ context, id })),
-  }
-  if (!asked.skipsGate) requireSameClusters(marks, round)
-  const isOpen = latestRound(marks)?.number === round.number
+  const { round, isOpen } = await findRound(venue, marks)
   const unwatched = describeUnwatched(venue, round)
   const plans: ClusterPlan[] = []
   // One dry run at a time needs the memory of one.

@@ -104,6 +104,7 @@ export function startRound(fleet: Fleet, round: VirtualRound): RoundProcess {
   const first = only ?? waves[0]!.contexts[0]!
   const caller: RoundCaller = {
     cancel: cancel.signal,
+    editedScript: round.runIn(first).editedScript,
     receivers: connectTo(first).caller.receivers,
     say: (_kind, text) => process.said.push(text),
     connect: async (context) => ({

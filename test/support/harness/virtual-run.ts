@@ -2,6 +2,7 @@
 
 import { NODES } from '../../../src/api/builtin/node.ts'
 import type { NodeSelector } from '../../../src/api/v1alpha1/managed-cluster.ts'
+import { fnv1a64 } from '../../../src/base/fnv.ts'
 import type { RunCheck } from '../../../src/core/maintain/checks.ts'
 import type { MaintainRequest } from '../../../src/core/maintain/maintain-request.ts'
 import { type CommandOutcome, type RunOptions, unfinishedCommands } from '../../../src/core/maintain/record.ts'
@@ -39,6 +40,10 @@ export interface VirtualRun {
   readonly command?: (node: string) => Promise<CommandOutcome>
   /** The argument of the command, by which a resume can tell that it has changed. */
   readonly script?: string
+  /** The text of the script. With null, the digest covers no script, as in release 0.10.0. */
+  readonly content?: string | null
+  readonly editedScript?: () => string | undefined
+  readonly retriesChanged?: boolean
   readonly retry?: readonly string[]
   /** Default: the nodes whose command was running when Kobe was killed, as a user would answer who has looked at them. */
   readonly assumeDone?: readonly string[]
@@ -80,6 +85,7 @@ export async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<Mai
     mode: record && ((!scheduled && !options.change) || retry.length + assumeDone.length > 0) ? 'resume' : 'start',
     isScheduled: scheduled,
     command: options.retirement?.hasCommand === false ? [] : ['sh', script, '{node}'],
+    ...(run.content !== null && { scripts: { files: [script], content: run.content ?? '' } }),
     program: 'sh',
     onlyIf: run.onlyIf && ONLY_IF,
     checks: run.checks ?? [],
@@ -89,7 +95,7 @@ export async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<Mai
     options: { settleTime: '0s', ...options },
     retry,
     assumeDone,
-    ...{ dropsChecks: false, retriesChanged: false, checksHosts: false, isDryRun: false },
+    ...{ dropsChecks: false, retriesChanged: run.retriesChanged === true, checksHosts: false, isDryRun: false },
     ...{ clusterOptions: [], overrideWords: [] },
   }
 }
@@ -161,8 +167,9 @@ export function callerOf(
   { life, cancel, cluster, log, seen }: VirtualProcess,
 ): Caller {
   const { clock } = world
-  const { command = (node) => reboot(world, node), script = 'patch' } = run
+  const { command = (node) => reboot(world, node) } = run
   return {
+    editedScript: run.editedScript,
     ...{ identity: `process at ${clock.now()}`, host: 'laptop' },
     receivers: (run.receivers ?? []).map((one) => ({
       ...one,
@@ -197,7 +204,7 @@ export function callerOf(
       }
     },
     virtual: {
-      ...{ tickMs: STEP_MS, id: `maintain-${clock.now()}`, log, digestFor: (id) => `${id} ${script}` },
+      ...{ tickMs: STEP_MS, id: `maintain-${clock.now()}`, log, digestOf: (text, salt) => fnv1a64(salt + text) },
       async request(url, { body }) {
         const status = life.signal.aborted ? 500 : run.post!(new URL(url).pathname.slice(1), JSON.parse(String(body)))
         return { status, headers: { 'retry-after': '1' } } as Stored

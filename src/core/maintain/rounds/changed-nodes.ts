@@ -10,6 +10,7 @@ import { failureOf, isStarting, isUnready } from '../../nodes/availability/pod-h
 import { isRunningJob } from '../../nodes/limits/workload.ts'
 import { isBeingRemoved } from '../../nodes/state/in-service.ts'
 import { named } from '../../nodes/state/problem.ts'
+import { isSameCommand } from '../command-digest.ts'
 import { isSuspectOfRun } from '../node-changes.ts'
 import { receiptFor } from '../receipts.ts'
 import type { RoundMark } from './round-mark.ts'
@@ -56,13 +57,15 @@ export function problemOfChangedNodes(
 ): string | undefined {
   const overwritten = nodes.filter((node) => {
     const { digest, round, time = '', outcome } = receiptFor(node, change) ?? {}
-    return round === mark.number && outcome === 'Succeeded' && digest !== mark.digest && time > mark.startedAt
+    return (
+      round === mark.number && outcome === 'Succeeded' && !isSameCommand(digest, mark.digest) && time > mark.startedAt
+    )
   })
   if (overwritten.length > 0)
     return `${named(overwritten.map(({ metadata }) => metadata))} got another command after this one`
   const changed = nodes.filter((node) => {
     const { digest, round, outcome } = receiptFor(node, change) ?? {}
-    const isOfRound = round === mark.number || (mark.isCarriedOver && digest === mark.digest)
+    const isOfRound = round === mark.number || (mark.isCarriedOver && isSameCommand(digest, mark.digest))
     const hasIt = outcome === 'Succeeded' || outcome === 'Assumed' || isSuspectOfRun(node)
     return isOfRound && hasIt && !mark.skipped?.includes(node.metadata.name) && !isBeingRemoved(node.spec)
   })

@@ -11,6 +11,7 @@
 import { formatDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
+import { isSameCommand } from '../command-digest.ts'
 import { RunError } from '../maintain-request.ts'
 import type { Round } from './round.ts'
 import { hasReached, isFinishedIn, type RoundMark } from './round-mark.ts'
@@ -103,7 +104,8 @@ const hasDueAfter = (members: readonly Member[], index: number): boolean =>
 
 /** A wave that needs no moved pod still needs a node on which the command has succeeded, which is when its bake time begins. */
 export function lacksProof({ wave, mark }: Pick<Member, 'wave' | 'mark'>, round: Round): boolean {
-  const counts = mark?.digest === round.digest && (hasReached(mark, round) || round.isAppliedOnce)
+  const counts =
+    mark !== undefined && isSameCommand(mark.digest, round.digest) && (hasReached(mark, round) || round.isAppliedOnce)
   return !counts || (wave.requireProof ? mark.provenAt : mark.bakesFrom) === undefined
 }
 

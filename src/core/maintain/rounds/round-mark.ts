@@ -10,6 +10,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { reasonOf } from '../../nodes/state/operation.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
 import { type Account, leftNodes } from '../account.ts'
+import { isSameCommand } from '../command-digest.ts'
 import { setAsideNodes } from '../failures.ts'
 import { isFinished, isProven, type RunRecord } from '../record.ts'
 import type { Round } from './round.ts'
@@ -60,6 +61,13 @@ export function roundToWorkOn(
   return isEdited ? { number, edition: edition + 1 } : { number: ended ? number + 1 : number, edition }
 }
 
+/** Returns the round with the scripts that it has had last. A command that only looks at a round does not need the scripts themselves. */
+export function withStoredDigest(round: Round, marks: readonly RoundMark[]): Round {
+  const own = marks.filter((mark) => hasReached(mark, round))
+  const { digest } = own.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt)).at(-1) ?? round
+  return { ...round, digest }
+}
+
 /** Returns the contexts of the unfinished round that the file no longer has. Another machine may have other names for the same clusters. */
 export function droppedClusters(marks: readonly RoundMark[], { number, clusters = [] }: Round): string[] {
   const former = marks.flatMap((mark) => (mark.number === number ? (mark.clusters ?? []) : []))
@@ -69,7 +77,7 @@ export function droppedClusters(marks: readonly RoundMark[], { number, clusters 
 }
 
 export const hasReached = (mark: RoundMark | undefined, { number, digest }: Round): boolean =>
-  mark?.number === number && mark.digest === digest
+  mark?.number === number && isSameCommand(mark.digest, digest)
 
 export const isFinishedIn = (mark: RoundMark | undefined, round: Round): boolean =>
   hasReached(mark, round) && mark?.isFinished === true && mark.selection === round.selection
@@ -80,7 +88,8 @@ export function markOfRound(mark: RoundMark | undefined, round: Round, now: numb
   if (mark && hasReached(mark, round))
     return omitUndefined<RoundMark>({ ...mark, ...own, isFinished: isFinishedIn(mark, round) || undefined })
   const fresh = omitUndefined<RoundMark>({ ...own, startedAt: formatTimestamp(now), cancel: mark?.cancel })
-  if (!isAppliedOnce || mark?.digest !== round.digest || !mark.isFinished || mark.bakesFrom === undefined) return fresh
+  if (!isAppliedOnce || !isSameCommand(mark?.digest, round.digest) || !mark?.isFinished || mark.bakesFrom === undefined)
+    return fresh
   const { provenAt, bakesFrom, steady, skipped } = mark
   return omitUndefined<RoundMark>({ ...fresh, provenAt, bakesFrom, steady, skipped, isCarriedOver: true })
 }
@@ -120,7 +129,7 @@ export function markAfterRun(mark: RoundMark, record: RunRecord, account: Accoun
   const own = [...record.commands.values()].filter(
     (command) =>
       isFinished(command) &&
-      command.digest === mark.digest &&
+      isSameCommand(command.digest, mark.digest) &&
       momentOf(command.startedAt, 0) >= momentOf(mark.startedAt, 0),
   )
   const isSound = account.nodes.every(({ outcome }) => outcome !== 'Suspect')

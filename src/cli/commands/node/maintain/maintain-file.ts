@@ -12,7 +12,7 @@ import { contextFor } from '../run/cluster-output.ts'
 import { type ChangeFile, readChangeFile } from './change-file.ts'
 import { OF_ONE_CLUSTER } from './file-keys.ts'
 import { confirm, connect, prepareRequest, runRequest } from './maintain.ts'
-import { parseRequest, type TypedRequest } from './request.ts'
+import { parseRequest, type TypedRequest, withScripts } from './request.ts'
 import { warnWithoutPlaceholder } from './show-plan.ts'
 import { printRoundResult, questionOfRound, showRoundPlan } from './show-round.ts'
 import { isText } from './terminal.ts'
@@ -40,9 +40,10 @@ function refuseStrayFlags(flags: CommandInput, waves: ChangeFile['waves']): void
 export async function maintain(context: CommandContext, flags: CommandInput): Promise<ExitCode> {
   const file = flags.options.file === undefined ? undefined : await readChangeFile(context, flags)
   refuseStrayFlags(flags, file?.waves)
-  if (file === undefined) return await runRequest(context, flags, parseRequest(flags))
+  if (file === undefined) return await runRequest(context, flags, withScripts(parseRequest(flags), context.cwd))
   const input = inputOf(file, flags)
-  const request = { ...file.parse(() => parseRequest(input)), file: { flags, folder: file.folder } }
+  const parsed = file.parse(() => parseRequest(input))
+  const request = { ...withScripts(parsed, file.folder), file: { flags, folder: file.folder } }
   const receivers = file.parse(() => prepareRequest(context, input, request))
   if (file.waves === undefined) return await runRequest(context, input, request, receivers)
   return await runRound({ context, input, request, receivers }, file.waves, flags)
@@ -68,6 +69,7 @@ function callerOf(line: Line, waves: readonly Wave[]): RoundCaller {
   const { output } = context
   return {
     cancel: context.signal,
+    editedScript: request.scripts?.edited,
     receivers,
     say: (kind, text) =>
       kind === 'Warning' ? output.note(`kobe: ${text}`) : (isText(context) ? output.line : output.hint)(text),

@@ -180,8 +180,7 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
   },
   'After a failure': {
     '--retry-changed': {
-      maintain:
-        'with --resume, or after an edit of the script of a file with waves: run the command again for every node that has had it',
+      maintain: 'with --resume or --change: run the command again for every node that has had it',
     },
     '--no-reboots': { maintain: "with --resume: turn off the run's --reboots" },
     '--no-recreates': { maintain: "with --resume: turn off the run's --recreates" },

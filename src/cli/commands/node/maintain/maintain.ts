@@ -123,6 +123,7 @@ function callerAt(terminal: Terminal): Omit<Caller, 'receivers'> {
     host: hostname(),
     cancel: context.signal,
     kill: terminal.ending.signal,
+    editedScript: request.scripts?.edited,
     until: () => parseUntil(request.given.until, clock.fromLocal(request.givenAt)),
     surroundings: () => readSurroundings(context.env, cluster.server),
     say: (kind, text) => printers[kind](text),

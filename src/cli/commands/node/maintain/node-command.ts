@@ -13,7 +13,7 @@ import { systemClock } from '../../../../kube/clock.ts'
 import { shownPath } from '../../../../net/shown-path.ts'
 import type { Call, Captured } from '../../../../runs/caller.ts'
 import type { CommandContext } from '../../../define-command.ts'
-import { canFindProgram } from '../../../processes/find-program.ts'
+import { findProgram } from '../../../processes/find-program.ts'
 import { ignoringGone, trackProcessTree } from '../../../processes/process-tree.ts'
 import { DEFAULT_GRACE_PERIOD_MS } from '../../../processes/run-child.ts'
 import { usageError } from '../../../user-error.ts'
@@ -37,7 +37,7 @@ const MAX_STORING_MS = 1_000
  */
 export function requireProgram([program]: readonly string[], cwd: string): void {
   if (program === undefined || process.platform === 'win32') return
-  if (/^\S*\{(node|address|machine|context)\}/.test(program) || canFindProgram(program, cwd)) return
+  if (/^\S*\{(node|address|machine|context)\}/.test(program) || findProgram(program, cwd)) return
   throw usageError(
     `${shownPath(program, cwd)} was not found, or is not executable`,
     "check its name and permissions; no shell is used, so pipes and the like need `sh -c '...'`",

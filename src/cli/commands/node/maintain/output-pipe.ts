@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { systemClock } from '../../../../kube/clock.ts'
-import { canFindProgram } from '../../../processes/find-program.ts'
+import { findProgram } from '../../../processes/find-program.ts'
 import { createLineFeed, type LineFeed, type LineReader } from './line-feed.ts'
 
 export interface OutputPipe {
@@ -29,7 +29,7 @@ const STEP_MS = 50
 
 /** Returns a program that copies its stdin to its stdout, and discards the rest once nobody reads its stdout. */
 function relayProgram(): [string, string[]] {
-  if (process.platform !== 'win32' && ['/bin/sh', 'cat'].every((program) => canFindProgram(program, '/')))
+  if (process.platform !== 'win32' && ['/bin/sh', 'cat'].every((program) => findProgram(program, '/')))
     return ['/bin/sh', ['-c', 'cat || exec cat >/dev/null']]
   // Node.js is the second choice, because it needs about 40 MB for each stream.
   return [process.execPath, ['-e', 'process.stdin.pipe(process.stdout).on("error", () => process.stdin.resume())']]

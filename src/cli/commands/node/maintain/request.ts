@@ -25,6 +25,7 @@ import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
 import { usageError } from '../../../user-error.ts'
 import { changeOption, clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
 import { REFUSED_OPTIONS } from './maintain-options.ts'
+import { readScripts, type WatchedScripts } from './scripts.ts'
 import { parseUntil } from './until-option.ts'
 import { parseWindow } from './window-option.ts'
 
@@ -40,6 +41,7 @@ export interface TypedRequest extends MaintainRequest {
   /** An additional check of the plan, which throws to refuse the run. */
   readonly requireRunnable?: (plan: RolloutPlan) => void
   readonly reportFile: string | undefined
+  readonly scripts?: WatchedScripts
 }
 
 /** Turns parsed options back into the words of a command line. */
@@ -64,7 +66,7 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
   if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
   const decision = given([
     'retry',
-    'retryChanged',
+    ...(options.change ? [] : (['retryChanged'] as const)),
     'withoutChecks',
     ...(retires || options.abort ? (['assumeDone'] as const) : []),
   ])
@@ -299,3 +301,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     }),
   }
 }
+
+/** Returns the request with the scripts of its command, which runs in the folder `cwd`. */
+export const withScripts = (request: TypedRequest, cwd: string): TypedRequest =>
+  request.command.length === 0 ? request : { ...request, scripts: readScripts(request.command, cwd) }

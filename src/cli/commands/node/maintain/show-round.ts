@@ -5,6 +5,7 @@ import { accountOfLeftOut, describeCauses } from '../../../../api/node-outcomes.
 import { plural } from '../../../../base/plural.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
+import { describeScripts } from '../../../../core/maintain/command-digest.ts'
 import { blockedNodes, plannedNodes } from '../../../../core/maintain/next-night.ts'
 import type { Wave } from '../../../../core/maintain/rounds/plan-round.ts'
 import type { Round } from '../../../../core/maintain/rounds/round.ts'
@@ -54,11 +55,18 @@ export async function showRoundPlan(
 ): Promise<void> {
   const { output, format } = context
   const clusters = plans.map((plan) => clusterView(plan, waves))
-  const view = { change: request.options.change, round: round.number, isAppliedOnce: round.isAppliedOnce, clusters }
+  const view = {
+    change: request.options.change,
+    round: round.number,
+    isAppliedOnce: round.isAppliedOnce,
+    scripts: request.scripts?.files,
+    clusters,
+  }
   function print(): void {
     const recurrence = round.isAppliedOnce ? 'is applied once to each node' : 'recurs'
     output.line(`Round ${round.number} of the change ${view.change}, which ${recurrence}.`)
     output.line(`Command: ${request.command.map(asTyped).join(' ')}`)
+    if (request.scripts) output.say('Note: ', `${describeScripts(request.scripts)}.`)
     output.section(
       ['WAVE', 'CLUSTER', 'DUE', 'BAKE TIME', 'NODES'],
       clusters.map(({ wave, context: name, nodes, bakeTime }) => [

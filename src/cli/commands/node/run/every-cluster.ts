@@ -3,7 +3,7 @@
 import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
-import { latestRound } from '../../../../core/maintain/rounds/round-mark.ts'
+import { latestRound, withStoredDigest } from '../../../../core/maintain/rounds/round-mark.ts'
 import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
 import { askUser } from '../../../../runs/require-rights.ts'
@@ -125,8 +125,13 @@ export async function statusOfFile(context: CommandContext, flags: CommandInput)
     }),
   )
   context.signal.throwIfAborted()
-  const latest = latestRound(sightings.flatMap(({ reading }) => reading?.mark ?? []))
-  const rows = rowsOf(waves, sightings, roundOf(request, {}, latest ?? { number: 0, edition: 0 }))
+  const marks = sightings.flatMap(({ reading }) => reading?.mark ?? [])
+  const latest = latestRound(marks)
+  const rows = rowsOf(
+    waves,
+    sightings,
+    withStoredDigest(roundOf(request, {}, latest ?? { number: 0, edition: 0 }), marks),
+  )
   await output.result({ change, round: latest?.number, ended: latest?.ended, clusters: rows }, () => {
     const state = { Finished: 'has ended', Aborted: 'was given up', Open: 'is unfinished' }[latest?.ended ?? 'Open']
     output.line(latest ? `Round ${latest.number} of ${change} ${state}.` : `No round of ${change} has begun.`)
