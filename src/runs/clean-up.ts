@@ -11,12 +11,13 @@ import { setAsideNodes } from '../core/maintain/failures.ts'
 import { isSuspectOfRun, nodeChanges } from '../core/maintain/node-changes.ts'
 import { staysCordoned } from '../core/maintain/plan-run-end.ts'
 import { planReceipts } from '../core/maintain/receipts.ts'
-import { isSkipped, unfinishedCommands } from '../core/maintain/record.ts'
+import { changeOf, isSkipped, unfinishedCommands } from '../core/maintain/record.ts'
 import { retirementResult } from '../core/maintain/retirement-checks.ts'
 import { leaderClient } from '../kube/election/leader-client.ts'
 import type { RunResult } from './caller.ts'
 import { cordonedNodes } from './cordoned-nodes.ts'
 import type { Ended, Run } from './follow-run.ts'
+import { listNodesFor } from './history-store.ts'
 import { leaveReceipts, listNodes, releaseNodes } from './node-marks.ts'
 
 /**
@@ -74,7 +75,7 @@ export async function cleanUp(run: Run, ended: Ended | undefined): Promise<Clean
   await runner.keepTurns(true)
   await runner.save()
   // The nodes are listed again after each kind of write, because the next is fenced by versions that it has changed.
-  const turned = await listNodes(client)
+  const turned = await listNodesFor(client, changeOf(store.record.options))
   const { record } = store
   const now = cluster.clock.now()
   const account = accountOf(record, { nodes: turned, now, unneeded: namesOf(skipped) })

@@ -5,7 +5,7 @@ import { namesOf } from '../api/node-outcomes.ts'
 import { RUN_DEFAULTS } from '../api/run-defaults.ts'
 import { formatTimestamp } from '../api/timestamp.ts'
 import { type Account, accountOf, leftNodes } from '../core/maintain/account.ts'
-import { isOfChange } from '../core/maintain/going-ahead.ts'
+import { changeOfRequest, isOfChange } from '../core/maintain/going-ahead.ts'
 import type { RunError } from '../core/maintain/maintain-request.ts'
 import { scheduledOptions } from '../core/maintain/prepare.ts'
 import { planReceipts } from '../core/maintain/receipts.ts'
@@ -14,9 +14,9 @@ import { verdictOf } from '../core/maintain/verdict.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { Choice } from './choose-nodes.ts'
 import { cordonedNodes, describeCordoned } from './cordoned-nodes.ts'
-import { keepVerdict } from './history-store.ts'
+import { keepVerdict, listNodesFor } from './history-store.ts'
 import { leftOutError } from './left-out.ts'
-import { leaveReceipts, listNodes } from './node-marks.ts'
+import { leaveReceipts } from './node-marks.ts'
 import { notifyOfEnd } from './notify.ts'
 import { markBegun, markRun } from './rounds/mark-store.ts'
 import { readRun } from './run-store.ts'
@@ -24,7 +24,7 @@ import type { Session } from './session.ts'
 
 /** Returns the account of the unfinished run of the request's change, or that of a run which has chosen no node yet. */
 async function accountOfRefused({ request, cluster }: Session, isAlive: boolean): Promise<Account> {
-  const nodes = await listNodes(cluster.client)
+  const nodes = await listNodesFor(cluster.client, changeOfRequest(request))
   const stored = await readRun(cluster.client, nodes)
   const now = cluster.clock.now()
   const options = { ...RUN_DEFAULTS, ...request.options, ...scheduledOptions(request) }

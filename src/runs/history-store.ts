@@ -2,8 +2,10 @@
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
+import type { Node } from '../api/builtin/node.ts'
 import { errorMessage } from '../base/error-message.ts'
 import type { Account } from '../core/maintain/account.ts'
+import { mayHaveForgotten, withRecalledReceipts } from '../core/maintain/forgotten-receipts.ts'
 import { type History, type HistoryEntry, historyEntryOf, withEntry, withoutOldest } from '../core/maintain/history.ts'
 import { RunError } from '../core/maintain/maintain-request.ts'
 import { RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
@@ -11,6 +13,7 @@ import type { Verdict } from '../core/maintain/verdict.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
+import { listNodes } from './node-marks.ts'
 import { GRANT_RIGHTS } from './require-rights.ts'
 import type { Session } from './session.ts'
 
@@ -50,6 +53,23 @@ function unpack({ binaryData }: ConfigMap): History {
 export async function readHistory(client: KubeClient): Promise<History | undefined> {
   const object = await getIfPresent(client, CONFIG_MAPS, HISTORY_OBJECT)
   return object && unpack(object)
+}
+
+/**
+ * Lists the nodes, each with its receipt for the change even if it has dropped that for room. `warn` is told if the history
+ * would be needed for that, and cannot be read.
+ * @throws KubeError if a request fails, unless only the right to read the history is missing
+ */
+export async function listNodesFor(client: KubeClient, change: string, warn?: (text: string) => void): Promise<Node[]> {
+  const nodes = await listNodes(client)
+  if (!nodes.some((node) => mayHaveForgotten(node, change))) return nodes
+  const history = await readHistory(client).catch((error: unknown) => {
+    if (!isKubeError(error, 'Forbidden') && !(error instanceof RunError)) throw error
+    warn?.(
+      `warning: a node may have forgotten that it has had ${change}, and the history cannot tell: ${error.message}`,
+    )
+  })
+  return history ? withRecalledReceipts(nodes, history, change) : nodes
 }
 
 /** @internal */

@@ -12,7 +12,7 @@ import { errorMessage } from '../base/error-message.ts'
 import { joinDigest } from '../core/maintain/command-digest.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/complete-plan.ts'
 import { refuseEarlierSuspects } from '../core/maintain/earlier-suspects.ts'
-import { aheadOf } from '../core/maintain/going-ahead.ts'
+import { aheadOf, changeOfRequest } from '../core/maintain/going-ahead.ts'
 import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/next-night.ts'
 import { withPart } from '../core/maintain/parts.ts'
@@ -38,8 +38,9 @@ import { endRun } from './end-run.ts'
 import { findRun } from './find-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
+import { listNodesFor } from './history-store.ts'
 import { requireWorkersToSkip } from './left-out.ts'
-import { hasTraces, listNodes } from './node-marks.ts'
+import { hasTraces } from './node-marks.ts'
 import { createNotifier, notifyOfEnd } from './notify.ts'
 import { OperationRunner } from './operation-runner.ts'
 import { GRANT_RIGHTS, newPart, requirePlaceholders, requireRights } from './require-rights.ts'
@@ -155,7 +156,7 @@ function recordOf(session: Session, { stored, overtaken }: Found, nodes: readonl
 async function planAndRun(session: Session, found: Found): Promise<Outcome> {
   const { caller, request, cluster, lock } = session
   const { stored } = found
-  const nodes = await listNodes(cluster.client)
+  const nodes = await listNodesFor(cluster.client, changeOfRequest(request), (text) => caller.say('Warning', text))
   requireWorkersToSkip(session, stored, nodes)
   const record = recordOf(session, found, nodes)
   await requirePlaceholders(session, roomOf(record.options))

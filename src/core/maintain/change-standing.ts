@@ -4,6 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import type { NodeAccount, NodeOutcome } from '../../api/node-outcomes.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
+import { FORGOTTEN, mayHaveForgotten } from './forgotten-receipts.ts'
 import { lastTurnOf } from './last-turn.ts'
 import { isSuspectOfRun } from './node-changes.ts'
 import { type Receipt, type Standing, standingOf } from './receipts.ts'
@@ -30,10 +31,12 @@ interface Question {
 function whyLacking(
   { receipt, succeededAt }: Standing,
   open: NodeAccount | undefined,
+  isFull: boolean,
 ): Pick<NodeStanding, 'outcome' | 'why'> {
   if (open !== undefined && open.outcome !== 'Pending') return omitUndefined({ outcome: open.outcome, why: open.why })
   if (receipt !== undefined && receipt.outcome !== 'Succeeded' && receipt.outcome !== 'Assumed')
     return omitUndefined({ outcome: receipt.outcome, why: receipt.cause })
+  if (isFull) return { outcome: 'Pending', why: `it has had no turn that the history shows, or ${FORGOTTEN}` }
   return {
     outcome: 'Pending',
     why: succeededAt === undefined ? 'it has had no successful turn' : 'its last success is too old',
@@ -56,7 +59,7 @@ function standingIn(node: Node, ofRun: NodeAccount | undefined, { change, since,
   const isWithdrawn = ofRun?.outcome === 'Outdated' || suspicion !== undefined
   if (standing.hasChange && !isWithdrawn)
     return omitUndefined({ ...known, state: 'Done', outcome: stored?.outcome ?? 'Succeeded', why: stored?.cause })
-  const { outcome, why } = whyLacking(standing, ofRun ?? suspicion)
+  const { outcome, why } = whyLacking(standing, ofRun ?? suspicion, mayHaveForgotten(node, change))
   if (since === undefined || momentOf(creationTimestamp, 0) <= since)
     return omitUndefined({ ...known, state: 'Overdue', outcome, why })
   const causes = [why ?? [], 'the node is younger than --older-than'].flat().join('; ')

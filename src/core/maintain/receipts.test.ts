@@ -61,6 +61,13 @@ test('a node keeps its last 20 changes', () => {
   expect([changes.length, changes[0], changes.at(-1)]).toEqual([20, 'fix-1', 'new'])
 })
 
+test('the receipt of a recurring change outlasts twenty fixes', () => {
+  let receipts = receiptsAfter(nodeWith([]), TURN, runWith({ change: 'os-updates' }))
+  for (let at = 0; at < 20; at++)
+    receipts = receiptsAfter(nodeWith(receipts), TURN, runWith({ change: `fix-${at}`, isAppliedOnce: true }))
+  expect([receipts.length, receipts[0]?.change, receipts[1]?.change]).toEqual([20, 'os-updates', 'fix-1'])
+})
+
 test.each([[null], [{}], [[null, 1, { change: 'fix' }]]])('the annotation %j has no receipt', (value) => {
   expect(receiptsOf(nodeWith(value))).toEqual([])
 })

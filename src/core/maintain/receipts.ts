@@ -25,14 +25,21 @@ export type Receipt = AnyTurn & {
   readonly round?: number
   /** Set if the run has stopped working before a moved pod had proven the change on this node. */
   readonly isUnproven?: true
+  /** Set unless the change is applied once. Earlier releases did not store it. */
+  readonly recurs?: true
 }
 
-const MAX_RECEIPTS = 20
+export const MAX_RECEIPTS = 20
 
 const isReceipt = (value: Receipt | null): value is Receipt => typeof value?.change === 'string' && isTurn(value)
 
-const withNewest = (receipts: readonly Receipt[], newest: Receipt): Receipt[] =>
-  [...receipts.filter(({ change }) => !isSameChange(change, newest.change)), newest].slice(-MAX_RECEIPTS)
+/** The receipts of recurring changes are dropped last, because every night depends on them. */
+function withNewest(receipts: readonly Receipt[], newest: Receipt): Receipt[] {
+  const others = receipts.filter(({ change }) => !isSameChange(change, newest.change))
+  const rank = ({ recurs, command, change }: Receipt): number => Number(!!recurs || !!command || change === 'scheduled')
+  const dropped = others.toSorted((a, b) => rank(a) - rank(b)).slice(0, Math.max(0, others.length + 1 - MAX_RECEIPTS))
+  return [...others.filter((one) => !dropped.includes(one)), newest]
+}
 
 /** Returns the node's receipts, oldest first. A turn without a change is from a release that had none, and counts as `scheduled`. */
 export const receiptsOf = memoize((node: Node): Receipt[] => {
@@ -58,6 +65,7 @@ export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { optio
     change,
     digest: command?.digest ?? options.commandDigest,
     round: options.round,
+    recurs: !options.isAppliedOnce || undefined,
     command: options.scheduled ? command : undefined,
     succeededAt: successAfter(before, omitUndefined({ ...turn, command })),
   })

@@ -18,7 +18,7 @@ import type { Round } from '../../core/maintain/rounds/round.ts'
 import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { RunCluster } from '../caller.ts'
-import { listNodes } from '../node-marks.ts'
+import { listNodesFor } from '../history-store.ts'
 import { readRun } from '../run-store.ts'
 import { MAX_ANSWER_MS, type Reading, readCluster } from './cluster-watch.ts'
 
@@ -54,7 +54,7 @@ async function sight(
   signal: AbortSignal,
 ): Promise<Sighting> {
   const reading = await readCluster(cluster, request, signal)
-  const all = await listNodes(cluster.client)
+  const all = await listNodesFor(cluster.client, changeOf(request.options))
   const stored = await readRun(cluster.client, all)
   const now = cluster.clock.now()
   const record = [stored?.record, stored?.waiting?.record].find((one) => isOfChange(request, one))

@@ -1,11 +1,13 @@
 /** Several named changes share a cluster, and none hides or undoes what another has found. */
+
 import { expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
-import { Label } from '../../../src/api/v1alpha1/labels.ts'
+import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
+import { standingsOf } from '../../../src/core/maintain/change-standing.ts'
 import { receiptFor } from '../../../src/core/maintain/receipts.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
-import { readHistory } from '../../../src/runs/history-store.ts'
+import { listNodesFor, readHistory } from '../../../src/runs/history-store.ts'
 import { inNights, type Nights } from '../../support/harness/nights-world.ts'
 import { abortVirtually } from '../../support/harness/virtual-run.ts'
 import { deployment } from '../../support/safeguards/hazard.ts'
@@ -247,4 +249,28 @@ test('a node that stays cordoned for a change is due, although it has had a rece
     await abortVirtually(world, 'maintain')
     failing.clear()
     expect([(await night()).ran, outOfService(nights)]).toEqual([['worker-2'], []])
+  }))
+
+test('a node whose receipt was dropped for room is not patched again, unless its Node is younger than the turn', () =>
+  inNights(async ({ world, cell, run }) => {
+    await run(FIX)
+    await cell.clock.advance(60_000)
+    for (const { metadata } of world.api.all(NODES)) {
+      const [receipt] = JSON.parse(metadata.annotations[Annotation.receipts])
+      const later = Array.from({ length: 20 }, (_, at) => ({ ...receipt, change: `other-${at}` }))
+      cell.patchNode(metadata.name, { metadata: { annotations: { [Annotation.receipts]: JSON.stringify(later) } } })
+    }
+    const { metadata, ...rest } = cell.node('worker-2')
+    world.api.delete(NODES, metadata)
+    world.api.create(NODES, {
+      ...rest,
+      metadata: { name: 'worker-2', labels: metadata.labels, annotations: metadata.annotations },
+    })
+    await cell.clock.advance(60_000)
+    const { change } = FIX.options
+    const question = { change, since: undefined, unfinished: [], now: cell.clock.now() }
+    const standings = standingsOf(await listNodesFor(world.api.client(), change), question)
+    expect(standings.flatMap(({ name, state }) => (state === 'Done' ? [] : name))).toEqual(['worker-2'])
+    for (const { why } of standings) expect(why).toContain('its receipt is forgotten')
+    expect((await run(FIX)).ran).toEqual(['worker-2'])
   }))

@@ -8,7 +8,7 @@ import { accountOf } from '../../../../core/maintain/account.ts'
 import { type NodeStanding, standingsOf } from '../../../../core/maintain/change-standing.ts'
 import { changeOf, isSameChange } from '../../../../core/maintain/record.ts'
 import { isInSelection } from '../../../../core/maintain/retired-nodes.ts'
-import { listNodes } from '../../../../runs/node-marks.ts'
+import { listNodesFor } from '../../../../runs/history-store.ts'
 import { observePresence } from '../../../../runs/run-lock.ts'
 import { readRun } from '../../../../runs/run-store.ts'
 import { type CommandContext, type CommandInput, durationOption } from '../../../define-command.ts'
@@ -32,13 +32,13 @@ function selectedNodes(input: CommandInput, all: readonly Node[]): Node[] {
 
 /** Returns how the selected nodes of a cluster stand with the change. */
 async function readStandings(
-  { signal }: CommandContext,
+  { signal, output }: CommandContext,
   cluster: UserCluster,
   input: CommandInput,
   change: string,
 ): Promise<NodeStanding[]> {
   const olderThanMs = durationOption(input, 'olderThan')
-  const all = await listNodes(cluster.client)
+  const all = await listNodesFor(cluster.client, change, (text) => output.note(`kobe: ${text}`))
   const selected = selectedNodes(input, all)
   const stored = await readRun(cluster.client, all)
   const now = cluster.clock.now()
