@@ -19,6 +19,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { nodeSaysDoNotDisrupt } from '../drain/do-not-disrupt.ts'
+import { describeControlNodes, lackingControlNodes } from './change-standing.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
 import { describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
 import { failedTurns } from './failures.ts'
@@ -48,6 +49,8 @@ export interface Account {
   readonly dueNext: readonly string[]
   /** The nodes that the run's selectors do not match, and on which the last run of its named change has gone wrong. */
   readonly failedElsewhere: readonly string[]
+  /** The control nodes that lack the change, because a run takes only workers by default. */
+  readonly controlNodes: readonly string[]
   readonly isRetirement: boolean
 }
 
@@ -218,6 +221,7 @@ export function accountOf(record: RunRecord, observed: Observed): Account {
     unneeded,
     dueNext: dueNow(record, observed).filter((name) => !named.has(name)),
     failedElsewhere: failedElsewhere(record, nodes),
+    controlNodes: lackingControlNodes(record, nodes, observed.now),
     isRetirement,
   }
 }
@@ -240,6 +244,7 @@ export function describeAccount(account: Account, { namesCordons = true } = {}):
     ...listed('Not needed, as --only-if says', unneeded),
     ...listed('Due in the next run', dueNext),
     ...listed('Failed in an earlier run, and not selected', account.failedElsewhere),
+    ...(account.controlNodes.length > 0 ? [describeControlNodes(account.controlNodes)] : []),
     ...listed('Still cordoned', namesCordons ? cordoned : []),
   ].join('. ')
 }

@@ -1,16 +1,22 @@
 /** Says which nodes have a change, and why each other one lacks it. */
 
 import type { Node } from '../../api/builtin/node.ts'
+import { isControlNode } from '../../api/node-facts.ts'
 import type { NodeAccount, NodeOutcome } from '../../api/node-outcomes.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { plural } from '../../base/plural.ts'
+import { someOf } from '../../base/some-of.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { FORGOTTEN, mayHaveForgotten } from './forgotten-receipts.ts'
 import { lastTurnOf } from './last-turn.ts'
 import { isSuspectOfRun } from './node-changes.ts'
-import { type Receipt, type Standing, standingOf } from './receipts.ts'
+import { hasHadChange, type Receipt, type Standing, standingOf } from './receipts.ts'
+import { changeOf, type RunOptions, type RunRecord, wayOfRun } from './record.ts'
+import { isInSelection } from './retired-nodes.ts'
 
 export interface NodeStanding {
   readonly name: string
+  readonly isControlNode?: true
   /** `Excused` lacks the change, but is younger than the period within which it is due. */
   readonly state: 'Done' | 'Overdue' | 'Excused'
   readonly outcome: NodeOutcome
@@ -54,7 +60,7 @@ function standingIn(node: Node, ofRun: NodeAccount | undefined, { change, since,
   const standing = standingOf(node, change, since ?? 0, now)
   const { succeededAt, receipt: stored } = standing
   const receipt = stored && omitUndefined<Receipt>({ ...stored, command: undefined })
-  const known = { name, succeededAt, receipt }
+  const known = { name, isControlNode: isControlNode(node) || undefined, succeededAt, receipt }
   const suspicion = suspicionOn(node, standing)
   const isWithdrawn = ofRun?.outcome === 'Outdated' || suspicion !== undefined
   if (standing.hasChange && !isWithdrawn)
@@ -65,6 +71,29 @@ function standingIn(node: Node, ofRun: NodeAccount | undefined, { change, since,
   const causes = [why ?? [], 'the node is younger than --older-than'].flat().join('; ')
   return omitUndefined({ ...known, state: 'Excused', outcome, why: causes })
 }
+
+/** Returns the selection without the default group, which is no selector of the user's and so excuses no node. */
+export const ownSelectors = (
+  { groups, ...selection }: RunRecord['selection'],
+  { hasDefaultGroup }: Partial<RunOptions>,
+): RunRecord['selection'] => ({ ...selection, groups: hasDefaultGroup || !groups ? ['control', 'workers'] : groups })
+
+/** Returns the control nodes that lack the change, and that the run leaves out only because it takes workers by default. */
+export function lackingControlNodes(record: RunRecord, nodes: readonly Node[], now: number): string[] {
+  const { options, selection } = record
+  const { hasDefaultGroup, olderThan, isAppliedOnce, scheduled, change } = options
+  if (!hasDefaultGroup || wayOfRun(options) !== 'Maintain') return []
+  // Only the user's check could say whether such a change is due again, so any success of it counts.
+  const isUntimed = olderThan === undefined && !isAppliedOnce && (scheduled || change !== undefined)
+  const hasIt = (node: Node): boolean =>
+    isUntimed ? standingOf(node, changeOf(options), 0, now).hasChange : hasHadChange(record, node, now)
+  return nodes
+    .filter((node) => isInSelection({ ...selection, groups: ['control'] }, node) && !hasIt(node))
+    .map(({ metadata }) => metadata.name)
+}
+
+export const describeControlNodes = (names: readonly string[]): string =>
+  `${plural(names.length, 'control node lacks', 'control nodes lack')} the change without --group control: ${someOf(names)}`
 
 export function standingsOf(nodes: readonly Node[], question: Question): NodeStanding[] {
   const left = new Map(question.unfinished.flatMap((one) => (one.isLeft ? [[one.node, one] as const] : [])))

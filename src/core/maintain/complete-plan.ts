@@ -9,6 +9,7 @@ import type { RolloutPlan } from '../nodes/state/cluster-insight.ts'
 import { lateRebootOf } from '../nodes/state/command.ts'
 import { named } from '../nodes/state/problem.ts'
 import { note } from '../nodes/state/step.ts'
+import { describeControlNodes, lackingControlNodes } from './change-standing.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
 import { describeScripts } from './command-digest.ts'
 import { lastTurnOf, usualTurn } from './last-turn.ts'
@@ -172,6 +173,11 @@ function recurrence({ options: { change, isAppliedOnce } }: RunRecord): RolloutP
   return change === undefined ? [] : [note(NodeReason.Entered, `the change ${change} ${how}`)]
 }
 
+function controlNodes({ record, nodes, now }: Planned): RolloutPlan['notes'] {
+  const names = lackingControlNodes(record, nodes, now)
+  return names.length === 0 ? [] : [note(NodeReason.Entered, describeControlNodes(names), 'Warning')]
+}
+
 const coveredScripts = ({ scripts }: MaintainRequest): RolloutPlan['notes'] =>
   scripts === undefined ? [] : [note(NodeReason.Entered, describeScripts(scripts))]
 
@@ -193,6 +199,7 @@ export function completePlan(planned: Planned): RolloutPlan {
         ...abandonedCommands(planned).map((message) => note(NodeReason.MaintenanceUnfinished, message, 'Warning')),
         ...recurrence(planned.record),
         ...coveredScripts(planned.request),
+        ...controlNodes(planned),
         ...downAgain(planned),
         ...secondTurns(planned.record),
         ...formerCommands(planned.record),

@@ -69,6 +69,8 @@ export interface RunOptions {
   readonly change?: string
   /** Whether the run leaves out every node that has ever had its named change. */
   readonly isAppliedOnce?: boolean
+  /** Set if the run takes only workers because the user has named no group. The control nodes then lack the change, and nobody has said so. */
+  readonly hasDefaultGroup?: true
   /** The number of the round that the run belongs to, and the edition of its script (`rounds/round-mark.ts`). */
   readonly round?: number
   readonly edition?: number

@@ -98,7 +98,12 @@ export async function abortRound(venue: Venue): Promise<RoundOutcome> {
     .at(-1)
   const rows = lastMark && !request.isDryRun ? await rowsIn(venue, { ...lastMark, isAppliedOnce: false }) : []
   // It lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
-  return { round: open?.number, rows: rows.map((row) => ({ ...row, nodes: [] })), verdict: 'Aborted', error: errors[0] }
+  return {
+    round: open?.number,
+    rows: rows.map((row) => ({ ...row, nodes: [], controlNodes: [] })),
+    verdict: 'Aborted',
+    error: errors[0],
+  }
 }
 
 type Ending = Pick<RoundEnd, 'isDone'> &

@@ -7,7 +7,12 @@ import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { accountOf } from '../../core/maintain/account.ts'
-import { type NodeStanding, standingsOf } from '../../core/maintain/change-standing.ts'
+import {
+  describeControlNodes,
+  type NodeStanding,
+  ownSelectors,
+  standingsOf,
+} from '../../core/maintain/change-standing.ts'
 import { isSameCommand } from '../../core/maintain/command-digest.ts'
 import { isOfChange } from '../../core/maintain/going-ahead.ts'
 import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
@@ -37,6 +42,8 @@ export interface ClusterRow {
   /** The nodes that the round has left there. */
   readonly left: readonly NodeAccount[]
   readonly nodes: readonly NodeStanding[]
+  /** The control nodes that lack the change, because the file names no group. */
+  readonly controlNodes: readonly string[]
 }
 
 export interface Sighting {
@@ -44,6 +51,7 @@ export interface Sighting {
   readonly now: number
   readonly reading?: Reading
   readonly nodes: readonly NodeStanding[]
+  readonly controlNodes?: readonly string[]
   readonly why?: string
 }
 
@@ -61,7 +69,7 @@ async function sight(
   const isAlive = record === stored?.record && reading.live !== undefined
   const olderThanMs = parseDuration(request.options.olderThan)
   const nodes = standingsOf(
-    all.filter((node) => isInSelection(request.selection, node)),
+    all.filter((node) => isInSelection(ownSelectors(request.selection, request.options), node)),
     {
       change: changeOf(request.options),
       since: olderThanMs && now - olderThanMs,
@@ -69,7 +77,14 @@ async function sight(
       now,
     },
   )
-  return { context, now, reading, nodes }
+  const lacking = nodes.filter(({ isControlNode, state }) => isControlNode && state !== 'Done')
+  return {
+    context,
+    now,
+    reading,
+    nodes,
+    controlNodes: request.options.hasDefaultGroup ? lacking.map(({ name }) => name) : [],
+  }
 }
 
 /** Reads what the table needs from one cluster, and gives up on one that does not answer in time. */
@@ -104,6 +119,7 @@ function rowOf(sighting: Sighting, wave: Wave, round: Round): Omit<ClusterRow, '
   const state = stateOf(sighting, wave, round)
   return omitUndefined<Omit<ClusterRow, 'wave'>>({
     ...{ context, state, nodes },
+    controlNodes: sighting.controlNodes ?? [],
     provenAt: mark?.provenAt,
     bakesUntil: mark && state === 'Baking' ? formatTimestamp(bakedAt(mark, wave)) : undefined,
     watchedUntil: mark?.watchedUntil,
@@ -121,11 +137,12 @@ export const rowsOf = (waves: readonly Wave[], sightings: readonly Sighting[], r
   )
 
 /** Returns what a row says beyond its state. */
-export function remarksOf({ bakesUntil, freeze, why, left, nodes }: ClusterRow): string[] {
+export function remarksOf({ bakesUntil, freeze, why, left, nodes, controlNodes }: ClusterRow): string[] {
   const excused = nodes.filter(({ state }) => state === 'Excused').length
   const young =
     excused > 0 ? `${plural(excused, 'node is', 'nodes are')} younger than olderThan, and not overdue yet` : undefined
-  return [bakesUntil && `until ${bakesUntil}`, freeze, why, ...describeOutcomes(left), young].filter(
+  const control = controlNodes.length > 0 ? describeControlNodes(controlNodes) : undefined
+  return [bakesUntil && `until ${bakesUntil}`, freeze, why, ...describeOutcomes(left), young, control].filter(
     (part) => part !== undefined,
   )
 }

@@ -264,3 +264,17 @@ kind: ValidatingAdmissionPolicyBinding
 metadata: {name: keep-cordoned}
 spec: {policyName: keep-cordoned, validationActions: [Deny]}
 `
+
+test('control nodes that lack a change are named by its run, and counted by its status', {
+  timeout: 300_000,
+}, async () => {
+  await using world = await startMaintainWorld(cli, { workers: 2, control: 1 })
+  const lacks = '1 control node lacks the change without --group control: control-1'
+  const output = await expectEnd(world.maintain('--change CVE-1'), 0, `2 of 2 nodes done. ${lacks}`)
+  expect(output).toContain(`Warning     ${lacks}`)
+  expect(output.replace(/\s+/g, ' ')).toContain('an edit of ./patch.sh counts as a new command')
+  expect(await expectEnd(world.maintain('--change CVE-1 --group workers'), 0)).not.toContain('control node')
+  const status = 'kobe node status --context prod --change CVE-1 --fail-on-overdue'
+  await expectEnd(world.shell(status), 13, '2 of 3 nodes have CVE-1', 'lacks CVE-1: control-1', '--group control')
+  await expectEnd(world.shell(`${status} --group workers`), 0, '2 of 2 nodes have CVE-1')
+})

@@ -274,6 +274,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     assumeDone: listOption(input, 'assumeDone'),
     options: omitUndefined<Partial<RunOptions>>({
       ...limits,
+      hasDefaultGroup: (verb === 'maintain' && !input.options.group && !input.options.resume) || undefined,
       commandTimeout: durationText(input, 'commandTimeout'),
       nodeTimeout: durationText(input, 'nodeTimeout'),
       hasNodeTimeout: input.options.nodeTimeout !== undefined || undefined,

@@ -32,7 +32,12 @@ type Run = Terminal & Ending
 export function printRunResult(run: Run, undelivered: readonly FailedReceiver[]): void {
   const { context, result, account, verdict } = run
   if (result === undefined || account === undefined) return
-  const ofAccount = { verdict: verdict.event, nodes: account.nodes, dueNext: account.dueNext }
+  const ofAccount = {
+    verdict: verdict.event,
+    nodes: account.nodes,
+    dueNext: account.dueNext,
+    controlNodes: account.controlNodes,
+  }
   if (context.format === 'json')
     context.output.event({ event: 'result', ...ofAccount, ...result, ...(undelivered.length > 0 && { undelivered }) })
   if (isText(context)) printSummary(run, result, describeCounts(account, result))

@@ -116,13 +116,14 @@ function describeAbort({ options: { change }, isDryRun }: TypedRequest, round: n
   return `Round ${round} of ${change} ${isDryRun ? 'would be' : 'is'} given up.`
 }
 
-function headlineOf(request: TypedRequest, { round, verdict }: RoundOutcome): string | undefined {
+function headlineOf(request: TypedRequest, { round, verdict, rows }: RoundOutcome): string | undefined {
   const {
     options: { change },
     given,
   } = request
   if (verdict === 'Aborted') return given.context ? undefined : describeAbort(request, round)
-  if (round === undefined) return verdict === 'Succeeded' ? `No node lacks ${change}.` : undefined
+  const kind = rows.some(({ controlNodes }) => controlNodes.length > 0) ? 'worker' : 'node'
+  if (round === undefined) return verdict === 'Succeeded' ? `No ${kind} lacks ${change}.` : undefined
   return `Round ${round} of ${change}${given.context ? ` in ${given.context}` : ''}: ${verdict}.`
 }
 

@@ -5,7 +5,7 @@ import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { accountOf } from '../../../../core/maintain/account.ts'
-import { type NodeStanding, standingsOf } from '../../../../core/maintain/change-standing.ts'
+import { type NodeStanding, ownSelectors, standingsOf } from '../../../../core/maintain/change-standing.ts'
 import { changeOf, isSameChange } from '../../../../core/maintain/record.ts'
 import { isInSelection } from '../../../../core/maintain/retired-nodes.ts'
 import { listNodesFor } from '../../../../runs/history-store.ts'
@@ -19,7 +19,7 @@ import { inCluster } from './steer-run.ts'
 
 /** Throws if a selector matches nothing, because an alert on overdue nodes would then never fire. */
 function selectedNodes(input: CommandInput, all: readonly Node[]): Node[] {
-  const selection = scopeOf(input)
+  const selection = ownSelectors(scopeOf(input), {})
   const nodes = all.filter((node) => isInSelection(selection, node))
   const missing = selection.selector?.names?.find((name) => !nodes.some(({ metadata }) => metadata.name === name))
   if (nodes.length === 0 || missing !== undefined)
@@ -53,6 +53,9 @@ async function readStandings(
   return standingsOf(selected, { change, since: olderThanMs && now - olderThanMs, unfinished, now })
 }
 
+export const CHOOSE_GROUP =
+  'a run takes control nodes only with --group control; to count only the workers here, add --group workers'
+
 export const showChange = (context: CommandContext, input: CommandInput, change: string): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const { output } = context
@@ -70,9 +73,10 @@ export const showChange = (context: CommandContext, input: CommandInput, change:
         ),
       )
     })
+    const hasControlNode = nodes.some(({ isControlNode, state }) => isControlNode && state === 'Overdue')
     if (input.options.failOnOverdue && overdue.length > 0)
       throw new UserError(`${plural(overdue.length, 'node lacks', 'nodes lack')} ${change}: ${someOf(overdue)}`, {
-        fix: `run \`kobe node maintain --change ${change}\` with your command; its plan says if a node is blocked`,
+        fix: `run \`kobe node maintain --change ${change}\` with your command; ${hasControlNode ? CHOOSE_GROUP : 'its plan says if a node is blocked'}`,
         exitCode: EXIT.faulty,
       })
   })

@@ -17,7 +17,7 @@ import { changeOption, clusterChoice } from '../kubeconfig-options.ts'
 import { type ChangeFile, readChangeFile } from '../maintain/change-file.ts'
 import { parseRequest } from '../maintain/request.ts'
 import { printRows } from '../maintain/show-round.ts'
-import { showChange } from './change-status.ts'
+import { CHOOSE_GROUP, showChange } from './change-status.ts'
 import { contextFor } from './cluster-output.ts'
 import { showHistory } from './run-history.ts'
 import { cancelRun, freezeRun, inCluster, unfreezeRun } from './steer-run.ts'
@@ -150,7 +150,12 @@ export async function statusOfFile(context: CommandContext, flags: CommandInput)
   if (flags.options.failOnOverdue && overdue.length > 0)
     throw new UserError(`nodes lack ${change}`, {
       why: overdue.join('; '),
-      fix: `\`kobe node status --context CONTEXT --change ${change}\` says why`,
+      fix: [
+        `\`kobe node status --context CONTEXT --change ${change}\` says why`,
+        rows.some(({ controlNodes }) => controlNodes.length > 0) ? CHOOSE_GROUP : [],
+      ]
+        .flat()
+        .join('; '),
       exitCode: EXIT.faulty,
     })
 }

@@ -57,7 +57,11 @@ export const nodeStatusCommand = defineCommand({
       description: 'with --change: count only successes within this time, and excuse younger nodes',
     },
     { flags: '--fail-on-overdue', description: 'with --change: exit with 13 if a node lacks it' },
-    { flags: '--group <name>', description: 'workers (the default) or control; may be repeated', repeatable: true },
+    {
+      flags: '--group <name>',
+      description: 'only workers or control (default: both); may be repeated',
+      repeatable: true,
+    },
     ...SELECTOR_OPTIONS,
   ],
   async run(context, input) {
