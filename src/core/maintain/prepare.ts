@@ -133,6 +133,7 @@ export function asScheduledResume<Found extends FoundRun>(
   const options = omitUndefined<RunRecord['options']>({
     ...RUN_DEFAULTS,
     checks: record.options.checks,
+    commandDigest: record.options.commandDigest,
     scheduled: record.options.scheduled,
     ...scheduledOptions(request),
   })

@@ -114,7 +114,9 @@ test('a change that is applied once keeps the proof and the bake time of dev, un
     forget(fleet, 'prod', 'worker-2')
     expect((await round({ waves, forMs: 100_000 })).ran).toEqual(['prod/worker-2'])
     forget(fleet, 'prod', 'worker-2')
-    expect((await round({ waves, forMs: 100_000 }, { script: 'edited' })).ran).toEqual([expect.stringMatching(/^dev/)])
+    expect(await round({ waves }, { script: 'edited' })).toMatchObject({ verdict: 'Refused', ran: [] })
+    const { ran } = await round({ waves, forMs: 200_000, isEdited: true }, { script: 'edited' })
+    expect(ran).toEqual(['dev/worker-1', 'dev/worker-2'])
   }))
 
 test('a night that only waits for a bake time calls the heartbeat, and the next one says what nobody has watched', () =>
