@@ -9,7 +9,7 @@ import type { RolloutRequest } from './rollout-options.ts'
 
 export const PREVIEW_OR_RUN_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--dry-run', description: 'print the plan and change nothing; exits with 11 if it would be refused' },
-  { ...YES_OPTION, description: 'do not ask before a forced drain' },
+  { ...YES_OPTION, description: 'do not ask before a forced drain, or before control nodes are replaced' },
   ...FOLLOW_OPTIONS,
 ]
 
@@ -31,17 +31,19 @@ export async function previewOrRun(
 /**
  * Asks for confirmation if the operation would delete pods despite their disruption budgets. The plan decides this and
  * not the options, because the cluster's `drain.onTimeout` can force a drain too. Returns the request's field that makes
- * the server refuse if the plan has changed while the question was open.
+ * the server refuse if the plan has changed while the question was open. `surprise` is a further reason to ask, which
+ * a script is not warned of.
  */
 export async function askBeforeForcing(
   context: CommandContext,
   input: CommandInput,
   plan: Forcing,
+  surprise?: string,
 ): Promise<{ planDigest?: string }> {
   const harm = describeForcing(plan)
-  if (harm === undefined) return {}
-  const wasAsked = await askBeforeHarm(context, input, harm)
-  if (!wasAsked && context.format !== 'json') context.output.note(`warning: ${harm}`)
+  if (harm === undefined && surprise === undefined) return {}
+  const wasAsked = await askBeforeHarm(context, input, [surprise, harm].filter(Boolean).join(' '))
+  if (!wasAsked && harm !== undefined && context.format !== 'json') context.output.note(`warning: ${harm}`)
   return wasAsked && plan.digest !== undefined ? { planDigest: plan.digest } : {}
 }
 

@@ -91,6 +91,17 @@ test.each(['cluster start demo', 'node rotate demo', 'node rollout demo'])('%s d
   expect(await onTerminal(line, 'n')).toMatchObject({ code: 0, questions: 0, started: 1 })
 })
 
+test('a rotation shows its plan and asks before it replaces control nodes that the user has not named', async () => {
+  bench.answers[`${ROTATE}/plan`] = json(200, { ...PLAN, groups: [{ ...PLAN.groups[0], type: 'control' }] })
+  expect(await onTerminal('node rotate demo --image v2', 'n')).toMatchObject({
+    ...{ code: 10, questions: 1, started: 0 },
+    stdout: expect.stringContaining('2 nodes in 1 batch'),
+    stderr: expect.stringContaining('2 nodes of the control plane of demo: worker-1, worker-2'),
+  })
+  for (const more of ['--group workers', '--node worker-1', '--yes'])
+    expect(await onTerminal(`node rotate demo --image v2 ${more}`, 'n')).toMatchObject({ code: 0, questions: 0 })
+})
+
 test('in CI, a destroy neither asks nor goes ahead', async () => {
   const result = await onTerminal('cluster destroy demo', 'demo', { CI: 'true' })
   expect(result).toMatchObject({ questions: 0, started: 0, stderr: expect.stringContaining('add --yes') })

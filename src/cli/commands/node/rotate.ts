@@ -1,9 +1,12 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
+import { someOf } from '../../../base/some-of.ts'
 import type { Input } from '../../../client/api.ts'
 import { type CommandInput, defineCommand, durationOption, durationText, stringOption } from '../../define-command.ts'
 import { createAndFollow, followingOf, LEFT_OUT_OPTIONS } from '../../nodes/begin-operation.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
+import type { RolloutPlan } from '../../nodes/plan-table.ts'
 import { announcePlan, askBeforeForcing, PREVIEW_OR_RUN_OPTIONS, printDryRun } from '../../nodes/preview-or-run.ts'
 import { SCOPE_OPTIONS, scopeOf } from '../../nodes/rollout-options.ts'
 import { usageError } from '../../user-error.ts'
@@ -15,6 +18,7 @@ export const rotateCommand = defineCommand({
     'Replaces every node whose image or settings are outdated with a new machine. A running rotation is superseded once',
     'its nodes in progress finish; to roll back, rotate to the former image. A hard failure freezes the rotation until',
     '`kobe node unfreeze`; in a script, add --exit-on-freeze. Output and exit codes are those of `kobe node rollout`.',
+    'On a terminal, it asks before it replaces control nodes that --group or --node does not name.',
   ].join('\n'),
   examples: [
     ['kobe node rotate prod-1 --image v2 --dry-run', 'show the order and what would block'],
@@ -60,12 +64,23 @@ export const rotateCommand = defineCommand({
     const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
     if (input.options.dryRun === true) return await printDryRun(context, plan)
     const forecast = announcePlan(context, plan, 'Rollout')
-    const approved = await askBeforeForcing(context, input, plan)
+    const approved = await askBeforeForcing(context, input, plan, describeControlNodes(input, plan))
     return await createAndFollow(context, params.name, { ...following, forecast }, (idempotencyKey, options) =>
       context.call('rotateCluster', { params, body: { ...body, ...approved, idempotencyKey } }, options),
     )
   },
 })
+
+/** Says which control nodes the plan replaces, unless the user has chosen nodes or groups by name. */
+function describeControlNodes(
+  { options }: CommandInput,
+  { cluster, groups, batches, refused }: RolloutPlan,
+): string | undefined {
+  const isControl = (name: string): boolean => groups.some((group) => group.name === name && group.type !== 'worker')
+  const names = batches.flatMap(({ group, nodes }) => (isControl(group) ? nodes.map(({ name }) => name) : []))
+  if (names.length === 0 || refused || options.group || options.node) return undefined
+  return `This replaces ${plural(names.length, 'node')} of the control plane of ${cluster}: ${someOf(names)}. To replace fewer nodes, add --group.`
+}
 
 /**
  * The warning for `--drain-timeout`, the deprecated name of `--force-drain-after`. The name is misleading, because in
