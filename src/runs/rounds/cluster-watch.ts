@@ -50,7 +50,7 @@ export async function readCluster(
   const { live, requests } = await observePresence(client, { clock, signal })
   const stored = await readRun(client, [])
   // The mark is read last, because a run writes it before it gives up its lock and its record.
-  const mark = await readMark(client, changeOf(request.options))
+  const mark = await readMark({ client, clock }, changeOf(request.options))
   const record = [stored?.record, stored?.waiting?.record].find((one) => isOfChange(request, one))
   const freeze = requests.freezes.map((one) => `frozen ${describeRequest(one)}`).join('; ') || undefined
   const isStopped = record?.options.round === mark?.number && !mark?.ended && (!mark?.isFinished || live !== undefined)
@@ -159,7 +159,7 @@ export class ClusterWatch {
     this.#health = { message, at: now, since: this.#health?.message && message ? this.#health.since : now }
     if (now < this.#notedAt + NOTE_WATCH_MS) return
     this.#notedAt = now
-    await updateMark(client, change, (stored) => stored && { ...stored, watchedUntil: formatTimestamp(now) })
+    await updateMark(this.cluster, change, (stored) => stored && { ...stored, watchedUntil: formatTimestamp(now) })
   }
 
   async #attempt(act: () => Promise<void>): Promise<void> {

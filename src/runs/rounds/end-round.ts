@@ -38,7 +38,7 @@ export async function endMarks(
   ended: NonNullable<RoundMark['ended']>,
 ): Promise<void> {
   for (const { cluster, context } of watches.filter(({ state }) => !state.silence))
-    await updateMark(cluster.client, changeOf(asked.request.options), (mark) =>
+    await updateMark(cluster, changeOf(asked.request.options), (mark) =>
       mark?.number === number && !mark.ended ? { ...mark, ended } : undefined,
     ).catch((error: unknown) => {
       if (!isKubeError(error)) throw error

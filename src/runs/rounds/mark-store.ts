@@ -9,6 +9,7 @@ import { changeOf, RUN_OBJECT, type RunRecord } from '../../core/maintain/record
 import { type PodSummary, steadyControllers, summarizePod } from '../../core/maintain/rounds/changed-nodes.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
 import { markAfterRun, markOfRound, type RoundMark } from '../../core/maintain/rounds/round-mark.ts'
+import { readableMark } from '../../core/maintain/rounds/stored-mark.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
@@ -22,18 +23,16 @@ const MAX_CHANGES = 20
 
 const keyOf = (change: string): string => `${change.toLowerCase()}.v1.json`
 
-/** A mark that somebody has damaged counts as missing, so that its cluster has to pass again. */
-function markIn(object: ConfigMap | undefined, key: string): RoundMark | undefined {
-  const mark = parseJson(object?.data?.[key] ?? '') as RoundMark | null | undefined
-  const isValid = mark && [mark.number, mark.edition].every(Number.isSafeInteger) && typeof mark.startedAt === 'string'
-  return isValid ? mark : undefined
-}
+type MarkedCluster = Pick<RunCluster, 'client' | 'clock'>
 
-export const readMark = async (client: KubeClient, change: string): Promise<RoundMark | undefined> =>
-  markIn(await getIfPresent(client, CONFIG_MAPS, ROUNDS_OBJECT), keyOf(change))
+const markIn = (object: ConfigMap | undefined, key: string, now: number): RoundMark | undefined =>
+  readableMark(parseJson(object?.data?.[key] ?? ''), now)
 
-function dataWith(object: ConfigMap | undefined, key: string, mark: RoundMark): Record<string, string> {
-  const startOf = (other: string): string => markIn(object, other)?.startedAt ?? ''
+export const readMark = async ({ client, clock }: MarkedCluster, change: string): Promise<RoundMark | undefined> =>
+  markIn(await getIfPresent(client, CONFIG_MAPS, ROUNDS_OBJECT), keyOf(change), clock.now())
+
+function dataWith(object: ConfigMap | undefined, key: string, mark: RoundMark, now: number): Record<string, string> {
+  const startOf = (other: string): string => markIn(object, other, now)?.startedAt ?? ''
   const others = Object.entries(object?.data ?? {})
     .filter(([other]) => other !== key)
     .sort(([a], [b]) => startOf(a).localeCompare(startOf(b)))
@@ -49,16 +48,16 @@ async function store(client: KubeClient, object: ConfigMap | undefined, data: Re
  * @throws KubeError if a request fails
  */
 export async function updateMark(
-  client: KubeClient,
+  { client, clock }: MarkedCluster,
   change: string,
   next: (mark: RoundMark | undefined) => RoundMark | undefined,
 ): Promise<void> {
   const key = keyOf(change)
   for (;;) {
     const object = await getIfPresent(client, CONFIG_MAPS, ROUNDS_OBJECT)
-    const mark = next(markIn(object, key))
+    const mark = next(markIn(object, key, clock.now()))
     if (mark === undefined) return
-    const data = dataWith(object, key, mark)
+    const data = dataWith(object, key, mark, clock.now())
     try {
       return await store(client, object, data)
     } catch (error) {
@@ -78,7 +77,7 @@ export const isOver = (mark: RoundMark | undefined, { number, edition }: Round):
 export async function markBegun({ request: { inRound, options }, cluster }: Session): Promise<void> {
   if (inRound === undefined) return
   const { round } = inRound
-  await updateMark(cluster.client, changeOf(options), (mark) => {
+  await updateMark(cluster, changeOf(options), (mark) => {
     if (isOver(mark, round))
       throw new RunError('Refused', `round ${round.number} has ended meanwhile`, {
         fix: 'repeat your command line',
@@ -97,7 +96,7 @@ export async function markRun(
   if (inRound === undefined) return
   const steady = steadyControllers(await listPods(cluster))
   const now = cluster.clock.now()
-  await updateMark(cluster.client, changeOf(options), (stored) => {
+  await updateMark(cluster, changeOf(options), (stored) => {
     const before = markOfRound(stored, inRound.round, now)
     const mark = markAfterRun(before, record, account, now)
     // A workload that has begun to fail since the cluster was finished is not excused by a run that changes no node.

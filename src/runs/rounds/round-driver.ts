@@ -161,8 +161,8 @@ export class RoundDriver {
 
   async #pass({ watch }: Seat): Promise<void> {
     const { round, request, caller } = this.#options
-    const { client, clock } = watch.cluster
-    await updateMark(client, changeOf(request.options), (mark) =>
+    const { clock } = watch.cluster
+    await updateMark(watch.cluster, changeOf(request.options), (mark) =>
       isOver(mark, round) ? undefined : { ...markOfRound(mark, round, clock.now()), isFinished: true },
     ).then(this.wake, (error: unknown) => {
       if (!isKubeError(error)) throw error

@@ -89,7 +89,7 @@ export const cancelFile = (context: CommandContext, flags: CommandInput): Promis
   onEveryCluster(context, flags, async (own, input, change) => {
     await inCluster(own, input, async (cluster) => {
       const cancel = { id: randomHex(8), requestedBy: await askUser(cluster, own.signal) }
-      await updateMark(cluster.client, change, (mark) => (mark && !mark.ended ? { ...mark, cancel } : undefined))
+      await updateMark(cluster, change, (mark) => (mark && !mark.ended ? { ...mark, cancel } : undefined))
     })
     await cancelRun(own, input).catch(async (error: unknown) => {
       if (!(error instanceof UserError) || error.exitCode !== EXIT.notFound) throw error
