@@ -16,7 +16,7 @@ import { isInSelection } from './retired-nodes.ts'
 
 export interface NodeStanding {
   readonly name: string
-  readonly isControlNode?: true
+  readonly isControlNode: boolean
   /** `Excused` lacks the change, but is younger than the period within which it is due. */
   readonly state: 'Done' | 'Overdue' | 'Excused'
   readonly outcome: NodeOutcome
@@ -60,7 +60,7 @@ function standingIn(node: Node, ofRun: NodeAccount | undefined, { change, since,
   const standing = standingOf(node, change, since ?? 0, now)
   const { succeededAt, receipt: stored } = standing
   const receipt = stored && omitUndefined<Receipt>({ ...stored, command: undefined })
-  const known = { name, isControlNode: isControlNode(node) || undefined, succeededAt, receipt }
+  const known = { name, isControlNode: isControlNode(node), succeededAt, receipt }
   const suspicion = suspicionOn(node, standing)
   const isWithdrawn = ofRun?.outcome === 'Outdated' || suspicion !== undefined
   if (standing.hasChange && !isWithdrawn)

@@ -160,6 +160,9 @@ export function standingOf(node: Node, change: string, since: number, now: numbe
   return { receipt: receipts.at(-1), succeededAt, hasChange }
 }
 
+const isCorrected = (had: string | undefined, present = had): boolean =>
+  coversScripts(had) && !isSameCommand(had, present)
+
 /**
  * Returns true if the node needs no turn, because it has had the change within `--older-than`, or at all if that is
  * applied once. In the present round, and for a change that is applied once, that must have been with the present command.
@@ -168,11 +171,10 @@ export function hasHadChange({ options, startedAt }: RunRecord, node: Node, now:
   const { olderThan, isAppliedOnce, round, commandDigest } = options
   if (isSuspectOfRun(node)) return false
   const own = round === undefined ? undefined : receiptFor(node, changeOf(options))
-  if (own !== undefined && own.round === round && (own.outcome === 'Succeeded' || own.outcome === 'Assumed'))
+  if (own !== undefined && own.round === round && ['Succeeded', 'Assumed'].includes(own.outcome))
     return isSameCommand(own.digest, commandDigest)
   if (olderThan === undefined && !isAppliedOnce) return false
   const since = olderThan === undefined ? 0 : momentOf(startedAt, 0) - (parseDuration(olderThan) ?? 0)
   const { hasChange, receipt: { digest } = {} } = standingOf(node, changeOf(options), since, now)
-  const isCorrected = isAppliedOnce && coversScripts(digest) && !isSameCommand(digest, commandDigest ?? digest)
-  return hasChange && !isCorrected
+  return hasChange && !(isAppliedOnce && isCorrected(digest, commandDigest))
 }

@@ -4,7 +4,16 @@ import { RunError } from './maintain-request.ts'
 import { verdictOf } from './verdict.ts'
 
 const accountWith = (...nodes: Account['nodes']): Account => ({
-  ...{ nodes, cordoned: [], joined: [], unneeded: [], dueNext: [], failedElsewhere: [], isRetirement: false },
+  ...{
+    nodes,
+    cordoned: [],
+    joined: [],
+    unneeded: [],
+    dueNext: [],
+    failedElsewhere: [],
+    controlNodes: [],
+    isRetirement: false,
+  },
 })
 const DONE = accountWith({ node: 'a', outcome: 'Succeeded' })
 const account = accountWith(...DONE.nodes, { node: 'b', outcome: 'Blocked', isLeft: true, why: 'a pod must stay' })

@@ -35,8 +35,11 @@ test('no node begins once the script is edited, and the same line gives every no
   inNights(async ({ cell, run, cordoned }) => {
     const ran: string[] = []
     // The edit comes while the third node is being drained.
-    const editedScript = () => ((isEdited ||= cell.node('worker-3').spec.unschedulable === true) ? 'patch' : undefined)
     let isEdited = false
+    function editedScript(): string | undefined {
+      isEdited ||= cell.node('worker-3').spec.unschedulable === true
+      return isEdited ? 'patch' : undefined
+    }
     const { exit, error } = await run({ options, editedScript, command: async (node) => ran.push(node) && 0 })
     expect([exit, error.message, ran, cordoned()]).toEqual([
       'Failed',

@@ -20,7 +20,7 @@ function kubeconfig(host: string, name: string): string {
   return path
 }
 
-function open(context: string, ofRun: string, ofCaller: string, inCluster = false, env = {}) {
+function open(context: string, ofRun: string, ofCaller: string, { inCluster = false, env = {} } = {}) {
   const cluster = new CommandCluster(
     { context, server: 'https://prod.example', credentials: { inCluster } },
     { ofRun: [ofRun], ofCaller: [ofCaller] },
@@ -66,7 +66,7 @@ test('two kubeconfigs with the same names are told apart by their servers, and a
 
 test('in a pod, the context refers to the mounted token', () => {
   const name = 'in-cluster'
-  expect(open(name, join(dir, 'none'), join(dir, 'none'), true)).toMatchObject({
+  expect(open(name, join(dir, 'none'), join(dir, 'none'), { inCluster: true })).toMatchObject({
     other: undefined,
     files: [],
     variables: { KOBE_KUBE_CONTEXT: name },
@@ -81,7 +81,7 @@ test('in a pod, the context refers to the mounted token', () => {
 
 test("variables that choose a context are the run's, but only where they would lead elsewhere", () => {
   const prod = kubeconfig('prod', 'prod')
-  const variablesIn = (env: object) => open('prod', prod, prod, false, env).variables
+  const variablesIn = (env: object) => open('prod', prod, prod, { env }).variables
   expect(variablesIn({})).not.toHaveProperty('K8S_AUTH_CONTEXT')
   expect(variablesIn({ KUBERNETES_SERVICE_HOST: 'kubernetes' })).toMatchObject({ K8S_AUTH_CONTEXT: 'prod' })
   const variables = variablesIn({ HELM_KUBECONTEXT: 'dev', K8S_AUTH_KUBECONFIG: 'dev.yaml' })

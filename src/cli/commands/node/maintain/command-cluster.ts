@@ -108,7 +108,8 @@ export class CommandCluster {
     this.#firstFile = JSON.stringify(usesPod ? { ...first, ...podEntries(cluster) } : first)
     this.#files = usesPod ? [] : [...ofRun, ...(keepsCaller ? ofCaller : [])]
     this.#ofCaller = { KOBE_CALLER_CONTEXT: own.context, KOBE_CALLER_KUBECONFIG: ofCaller.join(delimiter) }
-    this.#isCurrent = usesPod || (run['current-context'] === context && !isOther)
+    this.#isCurrent =
+      usesPod || [run['current-context'], this.otherContext?.context ?? context].every((one) => one === context)
     this.#overrides = (kubeconfig) => overridesIn(env, context, kubeconfig, usesPod)
   }
 
