@@ -3,9 +3,6 @@
 import { basename } from 'node:path'
 import { DNS_LABEL } from '../../../../api/field.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { splitWords, wordsAsTyped } from '../../../../base/split-words.ts'
-import type { RunCheck } from '../../../../core/maintain/checks.ts'
-import { withNames } from '../../../../core/maintain/checks.ts'
 import type { MaintainRequest } from '../../../../core/maintain/maintain-request.ts'
 import type { RunOptions } from '../../../../core/maintain/record.ts'
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
@@ -25,6 +22,7 @@ import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
 import { usageError } from '../../../user-error.ts'
 import { changeOption, clusterOptionsOf, reasonOption } from '../kubeconfig-options.ts'
 import { REFUSED_OPTIONS } from './maintain-options.ts'
+import { checksOf, countChecks, onlyIfOf, refuseUnknownPlaceholder } from './request-commands.ts'
 import { readScripts, type WatchedScripts } from './scripts.ts'
 import { parseUntil } from './until-option.ts'
 import { parseWindow } from './window-option.ts'
@@ -56,6 +54,13 @@ const OVERRIDE = /^(allow|accept|discard|skip|retry|assumeDone|withoutChecks|for
 
 const SELECTORS = ['group', 'node', 'zone', 'label', 'ifCondition', 'ifAnnotation'] as const
 
+const needingResume = ({ options }: CommandInput, retires: boolean): OptionName[] => [
+  'retry',
+  ...(options.change && !options.abort ? [] : (['retryChanged'] as const)),
+  'withoutChecks',
+  ...(retires || options.abort ? (['assumeDone'] as const) : []),
+]
+
 function refuseStrayOptions(input: CommandInput, retires: boolean): void {
   const { options, rest } = input
   const given = (names: readonly OptionName[]): string | undefined => {
@@ -64,12 +69,7 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
   }
   const refused = given((Object.keys(options) as OptionName[]).filter((name) => flagOf(name) in REFUSED_OPTIONS))
   if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
-  const decision = given([
-    'retry',
-    ...(options.change ? [] : (['retryChanged'] as const)),
-    'withoutChecks',
-    ...(retires || options.abort ? (['assumeDone'] as const) : []),
-  ])
+  const decision = given(needingResume(input, retires))
   if (decision && !options.resume) throw usageError(`${decision} needs --resume`, 'add that option')
   const besideAbort =
     given([
@@ -91,14 +91,6 @@ function refuseStrayOptions(input: CommandInput, retires: boolean): void {
 function requireCommand({ options, rest }: CommandInput, example: string): void {
   if (!rest[0] && !options.abort && !options.dryRun)
     throw usageError('the command is missing', `add it after \`--\`, as in \`kobe node ${example}\``)
-}
-
-/** A script that ignores a misspelt placeholder would exit with 0, and every node would count as patched. */
-function refuseUnknownPlaceholder({ rest }: CommandInput): void {
-  if (rest.some((word) => hasPlaceholder(word) || /\{machine\}|KOBE_NODE/.test(word))) return
-  const [unknown] = rest.flatMap((word) => /^(?:\S*[=@])?(\{(?!context\})[\w-]+\})$/.exec(word)?.[1] ?? [])
-  if (unknown !== undefined)
-    throw usageError(`the command has ${unknown}, which is no placeholder`, 'name the node with {node} or {address}')
 }
 
 function refuseStandingDamage({ options }: CommandInput): void {
@@ -142,64 +134,6 @@ function maxFailedOf(input: CommandInput): number | undefined {
 
 export const durationOrZero = (input: CommandInput, name: StringOptionName): string | undefined =>
   /^0[smh]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
-
-const EXAMPLES = {
-  '--only-if': 'ssh -o LogLevel=ERROR {node} test -f /var/run/reboot-required',
-  '--healthy-if': './p99-below 300ms',
-  '--next-if': './probe {node}',
-}
-
-/** Without a shell, only the first program of a pipe would run, and its exit code would pass for the answer. */
-function refuseShellSyntax(option: string, line: string): void {
-  // The search stops at `ssh`, because the node's shell interprets an operator after it.
-  const operator = wordsAsTyped(line).find((word) => /^(\|\|?|&&|;|>|<)$|(^|\/)ssh$/.test(word))
-  if (operator?.endsWith('ssh') === false)
-    throw usageError(
-      `${option} has no shell, so "${operator}" would only be an argument`,
-      `write it like ${option} 'sh -c "..."', or put "${operator}" in quotes if you mean the argument`,
-    )
-}
-
-function commandOf(option: keyof typeof EXAMPLES, line: string): string[] {
-  refuseShellSyntax(option, line)
-  const words = splitWords(line)
-  if (words?.[0]) return words
-  throw usageError(
-    `${option} ${words === undefined ? 'has a quote that is not closed' : 'names no program'}`,
-    `write it like ${option} '${EXAMPLES[option]}'`,
-  )
-}
-
-function onlyIfOf(input: CommandInput): string[] | undefined {
-  const line = stringOption(input, 'onlyIf')
-  return line === undefined || input.options.resume ? undefined : commandOf('--only-if', line)
-}
-
-/** The maximum number of `--healthy-if` and `--next-if` checks in a run. A ManagedCluster has the same limit on its health checks. */
-const MAX_CHECKS = 32
-
-function checksOf(input: CommandInput): RunCheck[] {
-  const given = (option: keyof typeof EXAMPLES, lines: readonly string[], role: RunCheck['role']) =>
-    lines.map((line) => ({ role, command: commandOf(option, line) }))
-  const service = given('--healthy-if', listOption(input, 'healthyIf'), 'Service')
-  if (service.some(({ command }) => command.some(hasPlaceholder)))
-    throw usageError(
-      '--healthy-if checks a service, so it cannot use {node} or {address}',
-      'to check each node after its turn, use --next-if',
-    )
-  const all = [...service, ...given('--next-if', listOption(input, 'nextIf'), 'Recovery')]
-  if (all.length > MAX_CHECKS)
-    throw usageError(`a run can have at most ${MAX_CHECKS} checks`, 'join some of them in one script')
-  return withNames(all)
-}
-
-function countChecks(input: CommandInput): RunOptions['checks'] {
-  const counts = {
-    '--healthy-if': listOption(input, 'healthyIf').length,
-    '--next-if': listOption(input, 'nextIf').length,
-  }
-  return Object.values(counts).some(Boolean) || input.options.withoutChecks ? counts : undefined
-}
 
 /** A resume keeps whether its change recurs, because it need not repeat the options that say so. */
 function changeOptionsOf(input: CommandInput): Partial<RunOptions> {
