@@ -63,7 +63,20 @@ function untruthsAboutNodes(night: Night, nights: readonly Night[]): (string | f
   ]
 }
 
-const truth: Rule = (night, index, nights) => {
+/** Returns the nodes that the nights of one run have patched, and whose last patch was not the script that the last night has read. */
+function leftWithOldScript(run: readonly Night[]): string[] {
+  const commands = run.flatMap((night) => night.commands).filter(({ hasSucceeded }) => hasSucceeded)
+  const last = new Map(commands.map(({ node, content }) => [node, content]))
+  return [...last].flatMap(([node, content]) => (content === run.at(-1)?.content ? [] : node))
+}
+
+function untruthsAboutControlNodes(night: Night, { hasControlNodes }: Month): (string | false)[] {
+  const last = bodiesOf(night, 'webhook').findLast(({ event }) => event !== 'Started')
+  const isNamed = /3 control nodes lack the change/.test(last?.message)
+  return [last !== undefined && isNamed !== !!hasControlNodes && 'the last message is wrong about control nodes']
+}
+
+const truth: Rule = (night, index, nights, month) => {
   const patched = patchedIn(night)
   // N55 speaks of the chosen nodes. One that becomes due or is rebuilt during an unfinished run may wait for the next run.
   const first = nights.slice(0, index).findLastIndex((one) => one.exit === 'Ok' && !hasSent(one, 'Unfinished')) + 1
@@ -81,7 +94,10 @@ const truth: Rule = (night, index, nights) => {
     night.exit === 'Killed' ? [] : patched.filter((node) => isSound(node) && !night.claimed.includes(node))
   const saysSuccess =
     hasSent(night, 'Succeeded') || bodiesOf(night, 'slack').some(({ text }) => / succeeded: /.test(text))
+  const outdated = leftWithOldScript(nights.slice(first, index + 1))
   return [
+    saysSuccess && outdated.length > 0 && `a message says Succeeded, but ${outdated} have had only the former script`,
+    ...untruthsAboutControlNodes(night, month),
     saysSuccess && left.length > 0 && `a message says Succeeded, but ${left} are still due`,
     night.exit === 'Ok' &&
       left.length > 0 &&
@@ -117,7 +133,7 @@ const noSilence: Rule = (night, index, nights) => {
   return [!hasStopped && forgotten.length > 0 && `${forgotten} have been due for two nights, and nobody is told`]
 }
 
-const noHarm: Rule = ({ opens, commands, drains }, index, nights) => {
+const noHarm: Rule = ({ opens, commands, drains, content }, index, nights) => {
   const late = [...drains, ...commands].filter(({ at }) => at < opens || at >= opens + WINDOW_MS)
   const brokenBy = (count: number): Set<string> =>
     new Set(nights.slice(0, count).flatMap((one) => one.commands.flatMap(({ node, isBad }) => (isBad ? node : []))))
@@ -126,6 +142,8 @@ const noHarm: Rule = ({ opens, commands, drains }, index, nights) => {
   const allowed = nights.slice(0, index).some((one) => one.commands[0]?.isBad && !one.commands[0].hasSucceeded) ? 2 : 1
   return [
     late.length > 0 && `work begins on ${[...new Set(late.map(({ node }) => node))]} outside of the window`,
+    commands.some((one) => one.content !== content) && 'a node gets a script that was edited after the first node',
+    [...drains, ...commands].some(({ node }) => node.startsWith('control-')) && 'a control node is touched',
     broken.size > Math.max(allowed, brokenBy(index).size) && `the bad script has reached ${[...broken]}`,
   ]
 }

@@ -8,7 +8,7 @@ import type { HistoryEntry } from '../../../src/core/maintain/history.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { readHistory } from '../../../src/runs/history-store.ts'
 import { updateLease } from '../../../src/runs/run-lock.ts'
-import { type RunWorld, runVirtually } from '../../support/harness/virtual-run.ts'
+import { type RunWorld, runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
 import type { Cell } from '../../support/safeguards/cell.ts'
 import { deployment } from '../../support/safeguards/hazard.ts'
 import { runCell } from '../../support/safeguards/run-cell.ts'
@@ -29,7 +29,10 @@ export interface Night {
   readonly opens: number
   /** The nodes whose machine has had no patch within the period, when the window opens. */
   readonly due: readonly string[]
-  readonly commands: { node: string; at: number; isBad: boolean; hasSucceeded?: boolean }[]
+  /** `content` is the text of the script when the command began. */
+  readonly commands: { node: string; at: number; isBad: boolean; content: string; hasSucceeded?: boolean }[]
+  /** The text of the script when the process began. */
+  content?: string
   /** When Kobe has cordoned a node that it had not changed tonight. */
   readonly drains: { node: string; at: number }[]
   /** The bodies that the receivers have accepted. */
@@ -51,11 +54,12 @@ interface Life {
   readonly month: Month
   /** When each machine last had a patch. Kobe never reads this. */
   readonly patchedAt: Map<string, number>
-  /** The machines that have had the urgent change. */
-  readonly fixed: Set<string>
+  /** The script of the urgent change, and the machines that have had it. */
+  readonly fixed: { content: string; readonly nodes: Set<string> }
 }
 
-const namesOf = ({ api }: Cell): string[] => api.all(NODES).map(({ metadata }) => metadata.name)
+const namesOf = ({ api }: Cell): string[] =>
+  api.all(NODES).flatMap(({ metadata: { name } }) => (name.startsWith('worker-') ? name : []))
 
 function markPods(cell: Cell, app: string, metadata: object): void {
   for (const pod of cell.pods(app)) cell.api.patch(PODS, pod.metadata, { metadata })
@@ -69,7 +73,7 @@ function rebuild({ cell, patchedAt, fixed }: Life, name: string): void {
   cell.api.delete(NODES, { name })
   cell.api.create(NODES, { metadata: { name, annotations, labels }, spec: { providerID: spec.providerID }, status })
   patchedAt.delete(name)
-  fixed.delete(name)
+  fixed.nodes.delete(name)
 }
 
 /** Begins or ends a fault that lies in the cluster. The others lie in the run, or in its command. */
@@ -98,6 +102,11 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
   const isTimeFor = (kind: Fault['kind']): boolean =>
     clock.now() >= startedAt + (active(kind)?.seconds ?? Infinity) * 1000
   const refused = new Set<string>()
+  const isRewritten = (): boolean =>
+    hasBegun('rewritten') || (active('rewrittenAtNight') ? isTimeFor('rewrittenAtNight') : hasBegun('rewrittenAtNight'))
+  const contentNow = (): string => (isRewritten() ? 'new' : 'old')
+  const crashesOn = (node: string): boolean => !!active('crashes') || active('crashesOnNode')?.node === node
+  night.content = contentNow()
   const { error, isKilled } = await runVirtually(world, {
     options: {
       scheduled: true,
@@ -106,7 +115,13 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
       jobTimeout: month.jobTimeout ?? '10m',
       olderThan: `${OLDER_THAN_DAYS}d`,
       maxFailed: month.maxFailed,
+      hasDefaultGroup: true,
     },
+    content: night.content,
+    editedScript: () => (contentNow() === night.content ? undefined : 'patch'),
+    ...(month.faults.some(({ kind }) => kind.startsWith('crashes')) && {
+      onlyIf: (node) => (crashesOn(node) ? 'ModuleNotFoundError' : 0),
+    }),
     script: hasBegun('edited') ? 'edited' : 'patch',
     // Nobody is there to say what has become of a command.
     assumeDone: [],
@@ -121,7 +136,12 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
     diesWhen: () => isTimeFor('killed'),
     isCancelledWhen: () => isTimeFor('cancelled'),
     async command(node) {
-      const command: Night['commands'][number] = { node, at: clock.now(), isBad: hasBegun('badScript') }
+      const command: Night['commands'][number] = {
+        node,
+        at: clock.now(),
+        isBad: hasBegun('badScript'),
+        content: contentNow(),
+      }
       night.commands.push(command)
       await clock.after(COMMAND_MS)
       command.hasSucceeded = active('failing')?.node !== node && active('dying')?.node !== node
@@ -140,20 +160,35 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
   night.history = (await readHistory(cell.api.client()))?.runs ?? []
 }
 
-async function applyUrgentChange({ world, cell, fixed }: Life, night: Night): Promise<void> {
+async function applyUrgentChange({ world, cell, fixed, month }: Life, night: Night): Promise<void> {
   await cell.clock.skip(night.opens + NOON_MS - SETTLING_MS - cell.clock.now())
   await cell.clock.advance(SETTLING_MS)
-  const { error } = await runVirtually(world, {
-    options: { change: 'urgent', isAppliedOnce: true, soak: '5s', nodeTimeout: '3m', jobTimeout: '2m' },
-    script: 'fix',
-    assumeDone: [],
-    async command(node) {
-      await cell.clock.after(COMMAND_MS)
-      if (isPoweredOff(cell.node(node))) return 1
-      return fixed.add(node) && 0
-    },
-  })
-  night.urgent = { exit: error?.kind ?? 'Ok', lacking: namesOf(cell).filter((name) => !fixed.has(name)) }
+  const apply = (more: VirtualRun) =>
+    runVirtually(world, {
+      options: { change: 'urgent', isAppliedOnce: true, soak: '5s', nodeTimeout: '3m', jobTimeout: '2m' },
+      script: 'fix',
+      content: fixed.content,
+      assumeDone: [],
+      async command(node) {
+        await cell.clock.after(COMMAND_MS)
+        if (isPoweredOff(cell.node(node))) return 1
+        return fixed.nodes.add(node) && 0
+      },
+      ...more,
+    })
+  let { error } = await apply({})
+  if (
+    error === undefined &&
+    month.correctsUrgent &&
+    fixed.content === 'first' &&
+    namesOf(cell).every((name) => fixed.nodes.has(name))
+  ) {
+    fixed.content = 'corrected'
+    fixed.nodes.clear()
+    const again = await apply({})
+    error = (again.error?.advice.fix.includes('--retry-changed') ? await apply({ retriesChanged: true }) : again).error
+  }
+  night.urgent = { exit: error?.kind ?? 'Ok', lacking: namesOf(cell).filter((name) => !fixed.nodes.has(name)) }
 }
 
 async function liveNights(life: Life): Promise<Night[]> {
@@ -203,9 +238,16 @@ export async function liveMonth(month: Month): Promise<Night[]> {
     { chosen: month.workers, apps, expects: () => ({ ends: 'either' }) },
     {
       ...WAYS.maintain,
+      hasControlNodes: month.hasControlNodes === true,
       async run(world, cell) {
         world.stopOperator()
-        nights = await liveNights({ world, cell, month, patchedAt: new Map(), fixed: new Set() })
+        nights = await liveNights({
+          world,
+          cell,
+          month,
+          patchedAt: new Map(),
+          fixed: { content: 'first', nodes: new Set() },
+        })
         return { phase: 'Failed' }
       },
     },

@@ -11,13 +11,19 @@ const LASTING = ['failing', 'blocked', 'longJob', 'dying', 'frozen', 'receiversF
 /** These happen once. A script stays edited or bad. */
 const SINGLE = ['rebuilt', 'joins', 'killed', 'late', 'cancelled', 'edited', 'badScript'] as const
 
+/**
+ * These are drawn after all else. `--only-if` crashes for one node or for all, for some nights. The content of the script
+ * changes between two nights, or during one.
+ */
+const LATER = ['crashesOnNode', 'crashes', 'rewritten', 'rewrittenAtNight'] as const
+
 export interface Fault {
-  readonly kind: (typeof LASTING)[number] | (typeof SINGLE)[number]
+  readonly kind: (typeof LASTING)[number] | (typeof SINGLE)[number] | (typeof LATER)[number]
   readonly node: string
   /** The first night of the fault, and the first one without it. */
   readonly from: number
   readonly to: number
-  /** How long after its start a run is killed or cancelled. */
+  /** How long after its start a run is killed or cancelled, or its script is rewritten. */
   readonly seconds: number
 }
 
@@ -30,6 +36,10 @@ export interface Month {
   readonly faults: readonly Fault[]
   /** The day from which a person applies an urgent change, each noon until that succeeds. It is no fault. */
   readonly urgentFrom?: number | undefined
+  /** Whether that person corrects its script once it has succeeded, and runs the same line again. */
+  readonly correctsUrgent?: boolean
+  /** Whether the cluster has control nodes, which the schedule does not choose. */
+  readonly hasControlNodes?: boolean
 }
 
 export function generateMonth(seed: number): Month {
@@ -45,5 +55,10 @@ export function generateMonth(seed: number): Month {
     const length = (LASTING as readonly string[]).includes(kind) ? 1 + below(NIGHTS) : 1
     return { kind, node: `worker-${1 + below(workers)}`, from, to: from + length, seconds: 2 + below(110) }
   })
-  return { seed, workers, maxFailed: below(3), faults, urgentFrom: below(2) === 0 ? below(NIGHTS - 2) : undefined }
+  const month = { seed, workers, maxFailed: below(3), urgentFrom: below(2) === 0 ? below(NIGHTS - 2) : undefined }
+  const kind = LATER[below(LATER.length * 2)]
+  const from = below(NIGHTS - 3)
+  const to = from + (kind?.startsWith('crashes') ? 1 + below(4) : 1)
+  const later = kind ? [{ kind, node: `worker-${1 + below(workers)}`, from, to, seconds: 2 + below(110) }] : []
+  return { ...month, faults: [...faults, ...later], correctsUrgent: below(3) === 0, hasControlNodes: below(4) === 0 }
 }

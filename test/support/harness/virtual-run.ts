@@ -47,8 +47,8 @@ export interface VirtualRun {
   readonly retry?: readonly string[]
   /** Default: the nodes whose command was running when Kobe was killed, as a user would answer who has looked at them. */
   readonly assumeDone?: readonly string[]
-  /** Returns the exit code of `--only-if` for a node. */
-  readonly onlyIf?: (node: string) => number
+  /** Returns the exit code of `--only-if` for a node, or the error with which it crashes. */
+  readonly onlyIf?: (node: string) => number | string
   readonly selector?: NodeSelector | undefined
   readonly windows?: MaintainRequest['windows']
   readonly receivers?: readonly Pick<RunReceiver, 'name' | 'type' | 'isHeartbeat'>[]
@@ -148,9 +148,8 @@ export function connect(world: RunWorld, life: AbortSignal, isSilent = () => fal
   }
 }
 
-async function answerOf({ checks = [], answer, onlyIf }: VirtualRun, call: Call): Promise<CommandOutcome> {
+async function answerOf({ checks = [], answer }: VirtualRun, call: Call): Promise<CommandOutcome> {
   const node = call.values?.node
-  if (call.command === ONLY_IF) return onlyIf!(node!)
   return (await answer?.(checks.find(({ command }) => command === call.command)!, node, call.signal)) ?? 0
 }
 
@@ -190,7 +189,14 @@ export function callerOf(
       seen.plan = plan
     },
     runCommand: ({ values }) => command(values.node),
-    capture: async (call) => ({ outcome: life.signal.aborted ? 0 : await answerOf(run, call), stdout: [], line: '' }),
+    async capture(call) {
+      if (life.signal.aborted) return { outcome: 0, stdout: [], line: '' }
+      if (call.command !== ONLY_IF) return { outcome: await answerOf(run, call), stdout: [], line: '' }
+      const answer = run.onlyIf!(call.values!.node)
+      return typeof answer === 'string'
+        ? { outcome: 1, stdout: [], line: answer }
+        : { outcome: answer, stdout: [], line: '' }
+    },
     follow() {
       seen.status = {}
       return {
