@@ -238,7 +238,7 @@ export async function liveMonth(month: Month): Promise<Night[]> {
     { chosen: month.workers, apps, expects: () => ({ ends: 'either' }) },
     {
       ...WAYS.maintain,
-      hasControlNodes: month.hasControlNodes === true,
+      ...(month.hasControlNodes && { hasControlNodes: true }),
       async run(world, cell) {
         world.stopOperator()
         nights = await liveNights({

@@ -49,6 +49,9 @@ function currentServer(config: Fields): string | undefined {
   return url === null ? undefined : url.origin + url.pathname.replace(/\/$/, '')
 }
 
+const isElsewhere = (own: { context: string; server: string | undefined }, { context, server }: RunCluster): boolean =>
+  own.context !== '' && (own.context !== context || own.server !== server)
+
 /** The first file to define a name wins, so a shared name would lead a context of the second kubeconfig into the wrong cluster. */
 const shareNames = (first: Fields, second: Fields): boolean =>
   ['cluster', 'user'].some((part) => {
@@ -99,7 +102,7 @@ export class CommandCluster {
     const usesPod = cluster.credentials.inCluster === true
     const [run, caller] = [readConfig(ofRun), readConfig(ofCaller)]
     const own = { context: text(caller, 'current-context') ?? '', server: currentServer(caller) }
-    const isOther = own.context !== '' && (own.context !== context || own.server !== cluster.server)
+    const isOther = isElsewhere(own, cluster)
     // The caller's files stay in the list if they can, so that a command may still name one of their contexts.
     const keepsCaller = entriesOf(caller, 'context').length > 0 && !shareNames(run, caller)
     const first = { apiVersion: 'v1', kind: 'Config', 'current-context': context }
@@ -108,8 +111,7 @@ export class CommandCluster {
     this.#firstFile = JSON.stringify(usesPod ? { ...first, ...podEntries(cluster) } : first)
     this.#files = usesPod ? [] : [...ofRun, ...(keepsCaller ? ofCaller : [])]
     this.#ofCaller = { KOBE_CALLER_CONTEXT: own.context, KOBE_CALLER_KUBECONFIG: ofCaller.join(delimiter) }
-    this.#isCurrent =
-      usesPod || [run['current-context'], this.otherContext?.context ?? context].every((one) => one === context)
+    this.#isCurrent = usesPod || (run['current-context'] === context && !isOther)
     this.#overrides = (kubeconfig) => overridesIn(env, context, kubeconfig, usesPod)
   }
 
