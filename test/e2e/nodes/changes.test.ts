@@ -150,6 +150,24 @@ describe.runIf(needs('kubectl'))('named changes', { timeout: 400_000 }, () => {
     await expectEnd(world.shell('kobe node history'), 0, 'no history yet', 'It lacks 2 runs')
   })
 
+  test.runIf(needs('git-history'))('receipts and an unfinished run of release 0.10.0 count as before', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const release = cleanup.adopt(openBaseline('e455a30f'), (it) => it.remove())
+    const { world, kobe, shell } = await startCluster(cleanup)
+    const before = (line: string) => shell(`${NODE} ${release.root}/bin/kobe.js node ${line}`)
+    const fix = `maintain ${QUICKLY} --change CVE-1 -- ./patch.sh {node}`
+    const nightly = `maintain ${QUICKLY} --change os-updates --scheduled --older-than 30d -- ./patch.sh {node}`
+    await expectEnd(before(fix), 0)
+    world.write('ran', '')
+    world.script('worker-2', 'exit 3')
+    await expectEnd(before(nightly), 9)
+    world.script('worker-2', '')
+    await expectEnd(kobe(nightly), 0, 'Continuing the run', '3 of 3 nodes done.')
+    for (const line of [nightly, fix]) await expectEnd(kobe(line), 0, 'Nothing to roll')
+    expect(world.ran()).toEqual(['worker-1', 'worker-2', 'worker-2', 'worker-3'])
+    await expectEnd(kobe(`${fix} corrected`), 11, 'has changed since CVE-1 was applied', '--retry-changed')
+  })
+
   test('the guide works', async () => {
     await using cleanup = new AsyncDisposableStack()
     const { world, shell } = await startCluster(cleanup)
