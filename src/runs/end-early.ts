@@ -37,7 +37,7 @@ async function accountOfRefused({ request, cluster }: Session, isAlive: boolean)
     commands: new Map(),
   }
   const record = [stored?.record, stored?.waiting?.record].find((one) => isOfChange(request, one)) ?? unstarted
-  return accountOf(record, { nodes, now, isAlive, unneeded: request.onlyIf ? undefined : [] })
+  return { ...accountOf(record, { nodes, now, isAlive, unneeded: [] }), isUnasked: request.onlyIf !== undefined }
 }
 
 /** Tells the receivers of a refusal, and which nodes wait because of it. The cluster may be what refuses, so it may give no account. */

@@ -47,6 +47,8 @@ export interface Account {
   readonly unneeded: readonly string[]
   /** The nodes that lack the change by now, and that this run is not going to take. */
   readonly dueNext: readonly string[]
+  /** Set if `--only-if` has not been asked about those, because the run was refused. */
+  readonly isUnasked?: boolean
   /** The nodes that the run's selectors do not match, and on which the last run of its named change has gone wrong. */
   readonly failedElsewhere: readonly string[]
   /** The control nodes that lack the change, because a run takes only workers by default. */
@@ -242,7 +244,7 @@ export function describeAccount(account: Account, { namesCordons = true } = {}):
     ...describeOutcomes(nodes),
     ...listed(`Joined during the run, and not ${isRetirement ? 'retired' : 'maintained'}`, joined),
     ...listed('Not needed, as --only-if says', unneeded),
-    ...listed('Due in the next run', dueNext),
+    ...listed(`Due in the next run${account.isUnasked ? ', unless --only-if says otherwise' : ''}`, dueNext),
     ...listed('Failed in an earlier run, and not selected', account.failedElsewhere),
     ...(account.controlNodes.length > 0 ? [describeControlNodes(account.controlNodes)] : []),
     ...listed('Still cordoned', namesCordons ? cordoned : []),

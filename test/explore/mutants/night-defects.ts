@@ -14,8 +14,8 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
     name: 'a stuck run does not name the nodes that have become due',
     breaks: 'NoSilence',
     file: 'src/core/maintain/account.ts',
-    find: "...listed('Due in the next run', dueNext),",
-    replace: '',
+    find: 'dueNow(record, observed).filter((name) => !named.has(name))',
+    replace: '[]',
     worlds: ['14'],
   },
   {
