@@ -30,6 +30,14 @@ rules:
   - apiGroups: [apps]
     resources: [deployments, replicasets, statefulsets]
     verbs: [list, watch]
+  # A Job that an eviction would fail for good is waited for. The plan names these if they are missing.
+  - apiGroups: [batch]
+    resources: [cronjobs, jobs]
+    verbs: [list, watch]
+  # A changed node must offer as many devices as before.
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceslices]
+    verbs: [list, watch]
   # The last pod of a webhook that would have to admit its own successor is not evicted.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
@@ -62,7 +70,7 @@ rules:
   # Health checks that are Jobs; leave it out where there are none.
   - apiGroups: [batch]
     resources: [jobs]
-    verbs: [get, list, create, delete]
+    verbs: [get, create, delete]
   # Before an upgrade: kinds with a beta version that some release removes. Not needed with allowRemovedApis.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies, validatingadmissionpolicybindings, mutatingadmissionpolicies, mutatingadmissionpolicybindings]
@@ -86,7 +94,7 @@ rules:
     resources: [ipaddresses, servicecidrs]
     verbs: [list]
   - apiGroups: [resource.k8s.io]
-    resources: [deviceclasses, resourceclaims, resourceclaimtemplates, resourceslices]
+    resources: [deviceclasses, resourceclaims, resourceclaimtemplates]
     verbs: [list]
   - apiGroups: [storage.k8s.io]
     resources: [csistoragecapacities, volumeattributesclasses]

@@ -23,7 +23,7 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
   NodeSuspect:
     'Your change has probably broken the named node. Correct the change, and apply it again. See [the details](safeguards.md#after-the-failure).',
   NodeLacksResources:
-    'Check the driver and the device plugin on that node. If the loss is intended, use `--allow-lost-resource`. See [the details](safeguards.md#a-node-that-lacks-a-resource).',
+    'Check the driver, and its device plugin or ResourceSlices, on that node. If the loss is intended, use `--allow-lost-resource`. See [the details](safeguards.md#a-node-that-lacks-a-resource).',
   NodeTakesNoPods:
     'Remove the cause. If the taint is intended, use `--allow-taint`. See [the details](safeguards.md#a-node-that-takes-no-pods).',
   NodeSilent: "Check the machine's console and network. See [the details](safeguards.md#a-node-that-loses-power).",

@@ -10,6 +10,7 @@
 
 import type { Node } from '../api/builtin/node.ts'
 import type { TrimmedPod } from '../api/builtin/pod.ts'
+import type { ResourceSlice } from '../api/builtin/resource-slice.ts'
 import { CodedError } from '../base/error-code.ts'
 import type { EtcdMemberFacts } from '../core/nodes/model.ts'
 import type {
@@ -22,6 +23,7 @@ import type {
   ScalingGroupFacts,
   ProviderProblem as SettingsProblem,
 } from '../core/nodes/provider-facts.ts'
+import type { Unreadable } from '../core/placement/model.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 
 export { MACHINE_STATES } from '../core/nodes/provider-facts.ts'
@@ -54,6 +56,8 @@ export interface ClusterApi {
   /** Nodes and pods come from informer caches, so listing them sends no request. */
   readonly nodes: { list(): readonly Node[] }
   readonly pods: { list(): readonly ClusterPod[] }
+  /** Returns the ResourceSlices, from a cache if the role may watch them, or why they could not be listed. */
+  slices?(isNeeded: true): Promise<{ readonly objects?: readonly ResourceSlice[]; readonly problem?: Unreadable }>
   readonly clientAt?: ClientAt | undefined
 }
 

@@ -5,12 +5,13 @@
 
 import { NODES, type Node } from '../api/builtin/node.ts'
 import { PODS, type TrimmedPod } from '../api/builtin/pod.ts'
+import { RESOURCE_SLICES } from '../api/builtin/resource-slice.ts'
 import { parseDuration } from '../api/duration.ts'
 import { formatTimestamp } from '../api/timestamp.ts'
 import { Annotation } from '../api/v1alpha1/labels.ts'
 import { idleFacts } from '../controllers/cluster/members.ts'
 import { markOwnerOf, RUN_MARKS } from '../controllers/cluster/node-mark.ts'
-import { trimNode } from '../controllers/cluster/trim.ts'
+import { trimNode, trimSlice } from '../controllers/cluster/trim.ts'
 import { changeOf, isRefusal, type NodeChange, patchNode } from '../controllers/cluster/write-node.ts'
 import { takeOverCordon } from '../core/maintain/left-cordon.ts'
 import { isSuspectOfRun } from '../core/maintain/node-changes.ts'
@@ -22,13 +23,32 @@ import { accusedNodes, isClosedByRun, watchedBy } from '../core/maintain/unsettl
 import { isFlapping, isUnready } from '../core/nodes/availability/pod-health.ts'
 import { hasRotationTaint } from '../core/nodes/neighbours/node-labels.ts'
 import { isMaintenanceOwner, MAINTENANCE_OWNER } from '../core/nodes/state/command.ts'
+import { withDevices } from '../core/nodes/state/offer.ts'
 import { momentOf } from '../core/nodes/state/run-facts.ts'
 import { cordonAsSuspect } from '../core/nodes/state/suspect.ts'
 import type { KubeClient } from '../kube/client/client.ts'
+import { isKubeError } from '../kube/errors.ts'
 import { ignoreNotFound } from '../kube/get-if-present.ts'
 import { listInPages } from '../kube/list-in-pages.ts'
 
 export const listNodes = (client: KubeClient): Promise<Node[]> => listInPages(client, NODES, trimNode)
+
+/**
+ * Returns the nodes with the devices of their ResourceSlices, if the run has recorded devices to compare them with.
+ * @throws KubeError if the list fails, unless the account lacks the right
+ */
+export async function withRecordedDevices(
+  client: KubeClient,
+  record: RunRecord,
+  nodes: readonly Node[],
+): Promise<readonly Node[]> {
+  if (!watchedBy(record).some(({ offer }) => offer?.devices)) return nodes
+  const slices = await listInPages(client, RESOURCE_SLICES, trimSlice).catch((error: unknown) => {
+    if (!isKubeError(error, 'Forbidden', 'NotFound')) throw error
+    return undefined
+  })
+  return withDevices(nodes, slices)
+}
 
 /**
  * Returns when the node's owner annotation expires, or 0 if it has none from the kind of owner in `by`: a maintenance
@@ -142,7 +162,8 @@ export async function findBrokenNodes(
   const hasFailingPod = async (name: string): Promise<boolean> =>
     (await listInPages(client, PODS, fails, { fieldSelector: `spec.nodeName=${name}` })).includes(true)
   const broken: string[] = []
-  for (const node of nodes.filter((one) => !isSuspectOfRun(one)).map(idleFacts))
+  const unsuspected = nodes.filter((one) => !isSuspectOfRun(one))
+  for (const node of (await withRecordedDevices(client, record, unsuspected)).map(idleFacts))
     if (isClosedByRun(record, node) || (node.ready && accused.includes(node.name) && (await hasFailingPod(node.name))))
       broken.push(node.name)
   return broken

@@ -40,7 +40,7 @@ import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
 import { listNodesFor } from './history-store.ts'
 import { requireWorkersToSkip } from './left-out.ts'
-import { hasTraces } from './node-marks.ts'
+import { hasTraces, withRecordedDevices } from './node-marks.ts'
 import { createNotifier, notifyOfEnd } from './notify.ts'
 import { OperationRunner } from './operation-runner.ts'
 import { GRANT_RIGHTS, newPart, requirePlaceholders, requireRights } from './require-rights.ts'
@@ -214,7 +214,7 @@ async function makePlan(run: Session & Found & Pick<Run, 'runner' | 'store'>, no
   const choice = await chooseNodes({
     runner,
     store,
-    nodes,
+    nodes: await withRecordedDevices(run.cluster.client, store.record, nodes),
     ask: onlyIf && ((asked) => askOnlyIf(run, onlyIf, asked)),
     repeatsAll: request.retriesChanged && request.mode === 'start',
     mustRenew: inRound?.choosesNodes === true,

@@ -20,7 +20,7 @@ export type Pod = k8s.Pod
 export type NodeConstraints = Pick<PodSpec, 'nodeSelector' | 'affinity' | 'tolerations'>
 
 export type TrimmedContainer = Pick<Container, 'image' | 'restartPolicy' | 'resources'> & {
-  readonly volumeMounts?: readonly Pick<k8s.VolumeMount, 'name' | 'readOnly'>[]
+  readonly volumeMounts?: readonly Pick<k8s.VolumeMount, 'name' | 'readOnly' | 'mountPath'>[]
   readonly name?: string
   readonly ports?: readonly Partial<ContainerPort>[]
 }

@@ -191,6 +191,14 @@ export const AVAILABILITY_FIELDS = {
       LIMIT,
     ),
   ),
+  emptyDirs: optional(
+    keyedList(
+      'Pods of StatefulSets whose data in an `emptyDir` a drain deletes.',
+      object('One pod.', { uid, name: name('The volumes and their pod.', { maxLength: 512 }) }),
+      ['uid'],
+      LIMIT,
+    ),
+  ),
   hostFolders: optional(
     list(
       'The `hostPath` folders that moved pods could write to, and the unclaimed volumes, on machines that the operation ends.',

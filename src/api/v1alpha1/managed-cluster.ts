@@ -127,13 +127,15 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
     -1,
   ),
   deleteEmptyDirData: defaulted(
-    flag('Whether pods that use an emptyDir may be evicted, which loses the data in that volume.'),
+    flag(
+      'Whether pods that use an emptyDir may be evicted, which loses the data in that volume. This does not accept the loss of the data of a StatefulSet, as `overrides.discardVolumes` does.',
+    ),
     true,
   ),
   force: defaulted(flag('Whether pods without a controller may be evicted.'), false),
   waitCompleted: optional(
     object(
-      'Every operation postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. Without this field, only the label counts, and the default timeout applies.',
+      'Every operation postpones a node until its long jobs have finished. Long jobs are pods whose eviction would fail their Job for good, and pods that are labelled `kobe.kunobi.ninja/drain: wait-completed` or selected by `matchLabels`. Without this field, the default timeout applies.',
       {
         matchLabels: optional(stringMap('Pods with all of these labels are long jobs too.')),
         timeout: defaulted(

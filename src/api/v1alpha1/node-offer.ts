@@ -8,13 +8,18 @@ export const MAX_RESOURCES = 32
 export const offerSchema = (description: string) =>
   object(description, {
     resources: stringMap('The allocatable amount of each extended resource, and of each size of huge pages.'),
+    devices: optional(stringMap('The number of devices in the ResourceSlices of the node, by driver.')),
     size: name('The instance type and the number of CPUs. Amounts are compared only between machines of one size.', {
       maxLength: 128,
     }),
     requested: optional(
-      list('The resources that the pods of the node requested.', name('Name of a resource.', { maxLength: 317 }), {
-        maxItems: MAX_RESOURCES,
-      }),
+      list(
+        'The resources that the pods of the node requested, and the drivers whose devices they may have claimed.',
+        name('Name of a resource or a driver.', { maxLength: 317 }),
+        {
+          maxItems: MAX_RESOURCES,
+        },
+      ),
     ),
   })
 

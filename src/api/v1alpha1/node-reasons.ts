@@ -99,7 +99,7 @@ export const NodeReason = {
   Frozen: 'Frozen',
   /** Somebody lifted the freeze that Kobe set after a failure, so the replacement of nodes continues. */
   Resumed: 'Resumed',
-  /** The remaining nodes run long jobs, such as pods labelled `wait-completed`, and Kobe waits for those to finish. */
+  /** The remaining nodes run long jobs, such as Jobs without a retry or pods labelled `wait-completed`, and Kobe waits for those to finish. */
   WaitingForJobs: 'WaitingForJobs',
   /** A check before a node goes down has failed, for example because a node or machine outside the batch is unhealthy. */
   PreflightFailed: 'PreflightFailed',
@@ -117,7 +117,7 @@ export const NodeReason = {
   NodeCheckFailing: 'NodeCheckFailing',
   /** A changed node has a new taint or condition that keeps pods away. */
   NodeTakesNoPods: 'NodeTakesNoPods',
-  /** A changed node offers less of an extended resource or of huge pages than it did before. */
+  /** A changed node offers less of an extended resource, of huge pages or of a driver's devices than it did before. */
   NodeLacksResources: 'NodeLacksResources',
   /** A Ready node that the operation relies on has stopped renewing its Lease, so it may be down. */
   NodeSilent: 'NodeSilent',

@@ -10,8 +10,8 @@ export const OverridesSchema = object(
     ),
     allowLostResources: optional(
       list(
-        'Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.',
-        name('Name of a resource, such as `nvidia.com/gpu`.', { maxLength: 317 }),
+        'Extended resources, huge pages and devices that the change is meant to take away. The operation stops if a changed or new node offers less of any other.',
+        name('Name of a resource, such as `nvidia.com/gpu`, or of the driver of ResourceSlices.', { maxLength: 317 }),
         { minItems: 1, maxItems: 64 },
       ),
     ),
@@ -38,9 +38,12 @@ export const OverridesSchema = object(
     discardVolumes: optional(
       list(
         'The data that you accept to lose. Otherwise Kobe does not remove the only copy of a volume, or move a pod away from it.',
-        name('The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.', {
-          maxLength: 317,
-        }),
+        name(
+          'The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders and `emptyDir` volumes.',
+          {
+            maxLength: 317,
+          },
+        ),
         { minItems: 1, maxItems: 512 },
       ),
     ),

@@ -18,7 +18,7 @@ export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   {
     flags: '--discard-volume <name>',
     description:
-      'accept losing the data of this PersistentVolume, or the hostPath folders of the StatefulSet NAMESPACE/NAME; may be repeated',
+      'accept losing the data of this PersistentVolume, or the hostPath and emptyDir volumes of the StatefulSet NAMESPACE/NAME; may be repeated',
     repeatable: true,
   },
 ]
@@ -33,7 +33,8 @@ export const INTENDED_CHANGE_OPTIONS: readonly OptionDefinition[] = [
   },
   {
     flags: '--allow-lost-resource <name>',
-    description: 'accept that a changed or new node offers less of this resource, such as a GPU; may be repeated',
+    description:
+      'accept that a changed or new node offers less of this resource, such as a GPU, or fewer devices of this driver; may be repeated',
     repeatable: true,
   },
 ]

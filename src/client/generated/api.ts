@@ -2585,12 +2585,12 @@ export type Overrides = {
   /** For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock. */
   ignoreLocks?: boolean
   /**
-   * Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+   * Extended resources, huge pages and devices that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
    *
    * @minItems 1
    * @maxItems 64
    *
-   * Items: Name of a resource, such as `nvidia.com/gpu`.
+   * Items: Name of a resource, such as `nvidia.com/gpu`, or of the driver of ResourceSlices.
    */
   allowLostResources?: string[]
   /**
@@ -2608,7 +2608,7 @@ export type Overrides = {
    * @minItems 1
    * @maxItems 512
    *
-   * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
+   * Items: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders and `emptyDir` volumes.
    */
   discardVolumes?: string[]
   /**

@@ -6,6 +6,7 @@ import { PODS } from '../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../api/builtin/policy.ts'
 import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
+import { lastAttempts } from '../../core/drain/last-attempts.ts'
 import { NODE_GROUPS } from '../../core/maintain/run-objects.ts'
 import { workloadOf } from '../../core/nodes/limits/workload.ts'
 import { type ClusterCheck, checkCluster } from '../../core/nodes/preview/cluster-check.ts'
@@ -35,7 +36,8 @@ export async function checkWorkers(
     listInPages(client, DAEMON_SETS, (set) => set),
   ])
   const reader = createSchedulingReader({ client, clock, watch: () => () => undefined })
-  const listed = await reader.all(pods, { fresh: true, isHeld: false })
+  const listed = await reader.all(pods, { fresh: true, isHeld: false, onlyChecks: true })
+  const scheduling = { ...listed, nodes, pods, budgets, daemonSets }
   const cluster = withManagedClusterDefaults({
     metadata: { name: 'check', uid: 'check' },
     spec: {
@@ -73,11 +75,15 @@ export async function checkWorkers(
       freezes: [],
       members: members.map((one) => ({
         ...one,
-        workload: workloadOf(cluster.spec, podsByNode.get(one.name) ?? [], false, now),
+        workload: workloadOf(cluster.spec, podsByNode.get(one.name) ?? [], {
+          isInBatch: false,
+          now,
+          lastAttempts: lastAttempts(scheduling),
+        }),
       })),
       serving: new Set(),
       capabilities: { restart: false, reboot: true, replace: false, changes: new Set() },
-      scheduling: { ...listed, nodes, pods, budgets, daemonSets },
+      scheduling,
     },
     // A restart skips nodes created after its start. The cluster's clock may be ahead of ours, so the simulated restart
     // starts no earlier than the creation of the newest Node.

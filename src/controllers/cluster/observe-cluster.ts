@@ -4,15 +4,15 @@
  */
 
 import { NODES, type Node } from '../../api/builtin/node.ts'
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { memoize } from '../../base/memoize.ts'
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { workloadOf } from '../../core/nodes/limits/workload.ts'
-import type { ClusterFacts, ClusterNode, EtcdFacts, WorkloadFacts } from '../../core/nodes/model.ts'
+import type { ClusterFacts, EtcdFacts } from '../../core/nodes/model.ts'
 import type { Capabilities, MachineFacts, ObstacleFacts } from '../../core/nodes/provider-facts.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
+import { withDevices } from '../../core/nodes/state/offer.ts'
+import { isThroughCloudStack } from '../../core/nodes/state/operation.ts'
 import { profileOf } from '../../core/nodes/state/profile.ts'
 import { truncate } from '../../core/nodes/state/step-view.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
@@ -23,11 +23,11 @@ import { objectKey, splitKey } from '../../kube/object-key.ts'
 import type { ClusterTarget, WantedGroup } from '../../providers/provider.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { groupMembers } from './members.ts'
+import { withWorkloads } from './node-workloads.ts'
 import { requestScope } from './provider/machine-requests.ts'
 import type { CallResult } from './provider/provider-calls.ts'
 import { CALL_TIMEOUT_MS } from './provider/provider-calls.ts'
 import type { ProviderLink } from './provider/provider-link.ts'
-import { BY_NODE } from './session-caches.ts'
 import type { ClusterSession } from './sessions.ts'
 import { ifComplete } from './sessions.ts'
 import { trimNode } from './trim.ts'
@@ -73,7 +73,7 @@ export async function observeCluster(
   ])
   const facts = {
     ...seen.facts,
-    members: withWorkloads(cluster, seen, deps.clock.now()),
+    members: withWorkloads(cluster, seen.session, { members: seen.facts.members, scheduling }, deps.clock.now()),
     etcd: etcd?.value,
     etcdError: etcd?.error?.message,
     serving,
@@ -82,46 +82,6 @@ export async function observeCluster(
   }
   const health = deps.health.results({ cluster, facts, session: ifComplete(seen.session) })
   return { ...seen, facts: { ...facts, health } }
-}
-
-/**
- * Returns the nodes with a summary of the pods on each. During a batch, reconciles are frequent, so only the batch's
- * nodes get a summary, unless others may join it.
- */
-function withWorkloads(
-  cluster: ManagedCluster,
-  { facts, session }: ObservedNodes,
-  now: number,
-): readonly ClusterNode[] {
-  if (session === undefined || session.tooLarge) return facts.members
-  const batch = lockOf(cluster)?.batch
-  const claimed = batch && new Set(batch.nodes.map(({ name }) => name))
-  const byNode = session.pods.groups(BY_NODE)
-  return facts.members.map((member) => {
-    const isClaimed = claimed?.has(member.name)
-    if (isClaimed === false && batch?.window === undefined) return member
-    const pods = byNode.get(member.name) ?? []
-    return {
-      workload: isClaimed ? workloadOf(cluster.spec, pods, true, now) : idleWorkload(cluster, pods, now),
-      ...member,
-    }
-  })
-}
-
-const idleWorkloads = new WeakMap<readonly TrimmedPod[], { readonly rules: string; readonly workload: WorkloadFacts }>()
-const rulesOf = memoize(({ spec }: ManagedCluster) => JSON.stringify([spec.order, spec.drain]))
-
-/**
- * Returns the summary of a node's pods, cached until the pods, `spec.order` or `spec.drain` change. A summary with
- * protected pods is not cached, because their protection can expire with time.
- */
-function idleWorkload(cluster: ManagedCluster, pods: readonly TrimmedPod[], now: number): WorkloadFacts {
-  const known = idleWorkloads.get(pods)
-  const rules = rulesOf(cluster)
-  if (known?.rules === rules) return known.workload
-  const workload = workloadOf(cluster.spec, pods, false, now)
-  if (!workload.protectedPods?.length) idleWorkloads.set(pods, { rules, workload })
-  return workload
 }
 
 interface ObservedNodes extends Omit<ObservedCluster, 'facts'> {
@@ -143,6 +103,7 @@ export async function observeMembers(
   // The provider may be slow, so the Nodes are read after its answer. Otherwise they could be stale by then.
   const listed = await link?.machines(target, requestScope(cluster), freshWithinMs)
   const scalingGroups = link?.scalingGroups
+  const slices = await readSlices(deps, cluster, session)
   const { nodes, error: nodesError = error } = await readNodes(session, options)
   const machines = listed?.value ?? []
   const runsEtcd = (node: string): boolean =>
@@ -153,7 +114,7 @@ export async function observeMembers(
       omitUndefined({
         machines,
         scalingGroups,
-        nodes: nodes ?? [],
+        nodes: withDevices(nodes ?? [], slices),
         ownNode: deps.ownNode,
         runsEtcd,
         sharesCluster: listed?.value !== undefined && capabilitiesOf({ link, target }).sharesCluster,
@@ -237,8 +198,20 @@ async function readNodes(
   }
 }
 
+function runningOperation({ caches }: ControllerDeps, cluster: ManagedCluster): NodeOperation | undefined {
+  const lock = lockOf(cluster)
+  return lock && caches.operations.get(cluster.metadata.namespace, lock.name)
+}
+
+/** CloudStack's callers expect its own rules, which compare no devices. */
+async function readSlices(deps: ControllerDeps, cluster: ManagedCluster, session: ClusterSession | undefined) {
+  const operation = runningOperation(deps, cluster)
+  if (session === undefined || session.tooLarge || (operation && isThroughCloudStack(operation))) return undefined
+  return (await session.slices(lockOf(cluster) !== undefined)).objects
+}
+
 async function readScheduling(
-  { caches }: ControllerDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
   seen: ObservedNodes,
   { freshControlPlane, freshVolumes, freshOwners = false, withoutScheduling }: ObserveOptions,
@@ -246,9 +219,9 @@ async function readScheduling(
   const { session, nodes } = seen
   if (session === undefined || session.tooLarge || nodes === undefined || withoutScheduling) return undefined
   const lock = lockOf(cluster)
-  const operation = lock && caches.operations.get(cluster.metadata.namespace, lock.name)
-  const keepsMachines =
-    operation !== undefined && profileOf({ operation, capabilities: capabilitiesOf(seen) }).fate === 'Returns'
+  const operation = runningOperation(deps, cluster)
+  const profile = operation && profileOf({ operation, capabilities: capabilitiesOf(seen) })
+  const keepsMachines = profile?.fate === 'Returns'
   // Before machines are terminated, volumes are listed afresh, because a lagging watch could hide a volume whose data
   // would be lost. A restart loses no data, so it uses the cache.
   const fresh = freshVolumes ?? (freshControlPlane === true && lock !== undefined && !keepsMachines)
@@ -261,7 +234,9 @@ async function readScheduling(
     freshOwners,
     usesPlaceholders,
   })
-  return { ...listed, nodes, usesPlaceholders }
+  // CloudStack and `kubectl drain` evict the pod of a Job without asking whether the Job has a retry left.
+  const endsJobs = profile?.drainsPlainly || (operation && isThroughCloudStack(operation))
+  return { ...listed, nodes, usesPlaceholders, ...(endsJobs && { jobs: undefined }) }
 }
 
 async function readEtcd(

@@ -6,6 +6,7 @@
 
 import type { StatefulSet } from '../../api/builtin/apps.ts'
 import { DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../api/builtin/apps.ts'
+import { CRON_JOBS, JOBS } from '../../api/builtin/batch.ts'
 import {
   EVENTS,
   LIMIT_RANGES,
@@ -17,60 +18,36 @@ import {
 import { MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS } from '../../api/builtin/extensions.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { PRIORITY_CLASSES, RUNTIME_CLASSES } from '../../api/builtin/pod.ts'
+import { RESOURCE_SLICES, type ResourceSlice } from '../../api/builtin/resource-slice.ts'
 import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
-import { controllerOf, type KubeObject, type ResourceType } from '../../api/resource.ts'
+import { controllerOf, type KubeObject } from '../../api/resource.ts'
 import { podFilter } from '../../core/drain/pod.ts'
 import { kindKey, type OwnerKind, servingKinds } from '../../core/nodes/availability/other-owners.ts'
-import { truncate } from '../../core/nodes/state/step-view.ts'
 import type { SchedulingFacts, Unreadable } from '../../core/placement/model.ts'
 import { selectsNamespaces } from '../../core/placement/pod-affinity.ts'
-import type { KubeClient } from '../../kube/client/client.ts'
-import type { Clock } from '../../kube/clock.ts'
 import { discoverKind } from '../../kube/discovery.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { listIfServed, type Selectors } from '../../kube/list-in-pages.ts'
+import { listIfServed } from '../../kube/list-in-pages.ts'
+import { createReader, problemOf, type Reading, type Sources } from './read-kind.ts'
 import {
   trimClaim,
+  trimCronJob,
   trimCsiNode,
   trimEvent,
+  trimJob,
   trimLimitRange,
   trimNamespace,
   trimOwner,
   trimPriorityClass,
   trimQuota,
   trimService,
+  trimSlice,
   trimToName,
   trimVolume,
   trimWebhooks,
   trimWorkload,
 } from './trim.ts'
 
-/** How long the list of a kind that is not watched is reused. */
-const MAX_AGE_MS = 15_000
-
 export type ListedFacts = Omit<SchedulingFacts, 'nodes' | 'pods' | 'budgets' | 'daemonSets'>
-
-interface Sources {
-  readonly client: KubeClient
-  readonly clock: Clock
-  /** Starts an informer. Returns a function that gives the cached objects, or undefined while the cache is not in sync. */
-  watch<T extends KubeObject>(
-    type: ResourceType<T>,
-    trim: (object: T) => T,
-    selectors?: Selectors,
-  ): () => readonly T[] | undefined
-}
-
-interface Reading<T> {
-  readonly objects?: readonly T[]
-  readonly problem?: Unreadable
-}
-
-interface Need {
-  /** Reports whether the caller needs this kind. It is called only if the kind is not cached and would have to be listed. */
-  readonly isNeeded?: () => boolean
-  readonly fresh?: boolean
-}
 
 export interface SchedulingOptions {
   /** Whether to read the volumes and their claims from the API server instead of the cache. */
@@ -86,11 +63,15 @@ export interface SchedulingOptions {
   readonly freshOwners?: boolean
   /** Whether Kobe may create placeholders, whose priority depends on the PriorityClasses. */
   readonly usesPlaceholders?: boolean
+  /** Whether no node will be changed or removed, so that CronJobs and ResourceSlices decide nothing. */
+  readonly onlyChecks?: boolean
 }
 
 export interface SchedulingReader {
   all(pods: readonly TrimmedPod[], options: SchedulingOptions): Promise<ListedFacts>
   workloads(): Promise<Pick<ListedFacts, 'deployments' | 'statefulSets' | 'unreadable'>>
+  /** Without `isNeeded`, the ResourceSlices are returned only if they are cached. */
+  slices(isNeeded: boolean): Promise<Reading<ResourceSlice>>
 }
 
 const problemsOf = (readings: readonly Reading<unknown>[]): Unreadable[] =>
@@ -118,6 +99,9 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     deployments: createReader(sources, DEPLOYMENTS, trimWorkload),
     statefulSets: createReader(sources, STATEFUL_SETS, trimWorkload),
     replicaSets: createReader(sources, REPLICA_SETS, trimWorkload, { labelSelector: '!pod-template-hash' }),
+    jobs: createReader(sources, JOBS, trimJob),
+    cronJobs: createReader(sources, CRON_JOBS, trimCronJob),
+    slices: createReader(sources, RESOURCE_SLICES, trimSlice),
     events: createReader(sources, EVENTS, trimEvent, {
       fieldSelector: 'reason=FailedCreate,involvedObject.kind=StatefulSet',
     }),
@@ -135,16 +119,20 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
   }
   const all: SchedulingReader['all'] = async (
     pods,
-    { fresh, isHeld, ownerKinds = [], freshOwners, usesPlaceholders },
+    { fresh, isHeld, ownerKinds = [], freshOwners, usesPlaceholders, onlyChecks },
   ) => {
     // Admission rules and pod owners are listed only for an operation or its preview. Otherwise, a role without
     // access to them would get Forbidden errors all day.
     const isNeeded = (): boolean => isHeld || fresh
-    const [volumes, apps, quotas, accounts, ...hooks] = await Promise.all([
+    const changesNodes = (): boolean => isNeeded() && !onlyChecks
+    const [volumes, apps, quotas, accounts, jobs, cronJobs, slices, ...hooks] = await Promise.all([
       read.volumes({ fresh }),
       workloads(),
       read.quotas({ isNeeded }),
       read.accounts({ isNeeded }),
+      read.jobs({ isNeeded }),
+      read.cronJobs({ isNeeded: changesNodes }),
+      read.slices({ isNeeded: changesNodes }),
       ...readWebhooks.map((list) => list({ isNeeded })),
     ])
     const webhooks = hooks.flatMap(({ objects = [] }) => objects)
@@ -182,6 +170,8 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       runtimeClasses: runtimeClasses.objects,
       owners: owners.objects,
       replicaSets: replicaSets.objects,
+      jobs: jobs.objects,
+      cronJobs: cronJobs.objects,
       failedCreations: events.objects,
       failedSandboxes: sandboxes.objects,
       volumes: volumes.objects,
@@ -191,18 +181,13 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       services: services.objects,
       unreadable: [
         ...problemsOf([volumes, claims, csiNodes, namespaces, services, replicaSets, events, ...hooks]),
-        ...problemsOf([quotas, limitRanges, accounts, priorityClasses, runtimeClasses]),
+        ...problemsOf([quotas, limitRanges, accounts, priorityClasses, runtimeClasses, jobs, cronJobs, slices]),
         ...apps.unreadable,
         ...owners.unreadable,
       ],
     }
   }
-  return { all, workloads }
-}
-
-function problemOf(resource: string, error: unknown): Unreadable {
-  if (!isKubeError(error)) throw error
-  return { resource, forbidden: error.code === 'Forbidden', message: truncate(error.message) }
+  return { all, workloads, slices: (isNeeded) => read.slices({ isNeeded: () => isNeeded }) }
 }
 
 /**
@@ -243,33 +228,5 @@ function createOwnersReader({ client, clock }: Sources) {
     const reading = list(kinds)
     last = kinds.length === 0 ? undefined : { at: now, reading }
     return reading
-  }
-}
-
-function createReader<T extends KubeObject>(
-  { client, clock, watch }: Sources,
-  type: ResourceType<T>,
-  trim: (object: T) => T,
-  selectors?: Selectors,
-): (need: Need) => Promise<Reading<T>> {
-  const cached = watch(type, trim, selectors)
-  const list = async (): Promise<Reading<T>> => {
-    try {
-      return { objects: await listIfServed(client, type, trim, selectors) }
-    } catch (error) {
-      return { problem: problemOf(type.plural, error) }
-    }
-  }
-  let last: { readonly at: number; readonly reading: Promise<Reading<T>> } | undefined
-  return async ({ fresh = false, isNeeded = () => true }) => {
-    const objects = fresh ? undefined : cached()
-    if (objects !== undefined) {
-      last = undefined
-      return { objects }
-    }
-    if (!isNeeded()) return {}
-    const now = clock.monotonic()
-    if (fresh || last === undefined || now - last.at >= MAX_AGE_MS) last = { at: now, reading: list() }
-    return await last.reading
   }
 }

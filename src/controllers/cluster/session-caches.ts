@@ -55,6 +55,7 @@ export interface SessionCaches extends Pick<FollowedClient, 'heardAt' | 'relist'
    */
   scheduling(options: SchedulingOptions): Promise<Omit<SchedulingFacts, 'nodes'>>
   readonly workloads: SchedulingReader['workloads']
+  readonly slices: SchedulingReader['slices']
   /** Reports whether the caches of nodes, pods, budgets and DaemonSets have synced and their watches are open. */
   isCurrent(): boolean
   /** Returns the last list or watch error of a cache that is not in sync. */
@@ -145,6 +146,7 @@ export function startSessionCaches(cachesOptions: CachesOptions): SessionCaches 
       return { ...listed, pods, budgets: watched.budgets.snapshot(), daemonSets: watched.daemonSets.snapshot() }
     },
     workloads: optional.read.workloads,
+    slices: optional.read.slices,
     async stop() {
       stopping.abort()
       await Promise.all(

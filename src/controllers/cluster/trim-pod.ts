@@ -7,9 +7,11 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf } from '../../api/resource.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { DISRUPTION_ANNOTATIONS, saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
+import { INDEX_FAILURES } from '../../core/drain/last-attempts.ts'
 import { GROUP_SIZE } from '../../core/drain/pod-groups.ts'
 import { hasWaitedForNode } from '../../core/nodes/availability/pod-health.ts'
 import { DAEMON_EVICTION_ANNOTATIONS } from '../../core/nodes/run/stop-daemons.ts'
+import { dataDirsOf } from '../../core/placement/empty-dirs.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import { hostFoldersOf } from '../../core/placement/host-folders.ts'
 import { INLINE_DISKS } from '../../core/placement/model.ts'
@@ -45,6 +47,7 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
       'kubernetes.io/config.mirror',
       Annotation.waitForReady,
       GROUP_SIZE,
+      INDEX_FAILURES,
       ...DISRUPTION_ANNOTATIONS,
       ...DAEMON_EVICTION_ANNOTATIONS,
     ]),
@@ -105,10 +108,10 @@ const RESTARTED_STATUS_FIELDS: Fields = {
 /** The condition fields kept of a pod that is not Ready. They include the time at which it stopped being Ready. */
 const UNREADY_CONDITIONS: Fields = { conditions: each(['type', 'status', 'reason', 'lastTransitionTime']) }
 
-/** The spec fields kept of a pod that can write to a folder of its node. Other pods drop their mounts, whose names differ in each pod. */
+/** The spec fields kept of a pod that may have data on its node. Other pods drop their mounts, whose names differ in each pod. */
 const withMounts = (spec: Fields): Fields => ({
   ...spec,
-  ...each(['containers', 'initContainers'], { ...CONTAINER, volumeMounts: each(['name', 'readOnly']) }),
+  ...each(['containers', 'initContainers'], { ...CONTAINER, volumeMounts: each(['name', 'readOnly', 'mountPath']) }),
 })
 
 const MAX_SHARED = 20_000
@@ -137,9 +140,10 @@ export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
   return (pod) => {
     if (isReadByProviders(pod)) return pod
     const fields = pod.spec?.nodeName ? POD_FIELDS : PENDING_POD_FIELDS
+    const hasData = hostFoldersOf(pod).length + dataDirsOf(pod).length > 0
     return {
       metadata: select(pod.metadata, fields.metadata, share),
-      spec: select(withoutRoutine(pod), hostFoldersOf(pod).length > 0 ? withMounts(fields.spec) : fields.spec, share),
+      spec: select(withoutRoutine(pod), hasData ? withMounts(fields.spec) : fields.spec, share),
       status: share(
         select(
           pod.status,

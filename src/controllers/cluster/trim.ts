@@ -1,14 +1,17 @@
 /** Reduces objects to the fields that Kobe reads, before they are cached. `trim-pod.ts` does that for pods. */
 
 import type { Deployment } from '../../api/builtin/apps.ts'
+import type { CronJob, Job } from '../../api/builtin/batch.ts'
 import type { KubeEvent, LimitRange, ResourceQuota, Service } from '../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { PriorityClass } from '../../api/builtin/pod.ts'
+import type { ResourceSlice } from '../../api/builtin/resource-slice.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { controllerOf, type KubeObject } from '../../api/resource.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { isDecided } from '../../core/drain/last-attempts.ts'
 import { BOUND_BY_CONTROLLER, PROVISIONED_BY, SELECTED_NODE } from '../../core/placement/only-copies.ts'
 import { MIGRATED_DISKS, ZONE_LABELS } from '../../core/placement/volume-filters.ts'
 import { each, type Fields, select } from './select-fields.ts'
@@ -99,6 +102,7 @@ const workloadFields = (ofTemplate: Fields): Fields => ({
   metadata: {
     ...IDENTITY,
     ...each(['generation', 'deletionTimestamp', 'labels']),
+    ownerReferences: {},
     annotations: each([Annotation.waitForReady, Annotation.startFirst, Annotation.deploymentRevision]),
   },
   spec: {
@@ -118,19 +122,61 @@ const workloadFields = (ofTemplate: Fields): Fields => ({
   },
 })
 
+const NODE_CONSTRAINTS: Fields = {
+  ...each(['nodeName', 'nodeSelector', 'tolerations']),
+  affinity: each(['nodeAffinity']),
+}
+
 const WORKLOAD_FIELDS = workloadFields({})
 
 /** The fields kept of a workload that is scaled to zero. It has no pods, so only its template shows where it could run. */
-const IDLE_WORKLOAD_FIELDS = workloadFields({
-  ...each(['nodeSelector', 'tolerations']),
-  affinity: each(['nodeAffinity']),
-})
+const IDLE_WORKLOAD_FIELDS = workloadFields(NODE_CONSTRAINTS)
 
 export function trimWorkload<T>(workload: T): T {
-  const { spec, status } = workload as Partial<Deployment>
-  const isIdle =
-    !status?.replicas && spec?.replicas === 0 && controllerOf(workload as Deployment)?.kind !== 'Deployment'
+  const { spec } = workload as Partial<Deployment>
+  const isIdle = spec?.replicas === 0 && controllerOf(workload as Deployment)?.kind !== 'Deployment'
   return trimmer<T>(isIdle ? IDLE_WORKLOAD_FIELDS : WORKLOAD_FIELDS)(workload)
+}
+
+const JOB_FIELDS: Fields = {
+  metadata: { ...IDENTITY, deletionTimestamp: true },
+  spec: each(['backoffLimit', 'backoffLimitPerIndex', 'podFailurePolicy', 'podReplacementPolicy']),
+  status: { failed: true, uncountedTerminatedPods: { failed: true } },
+}
+
+/** The fields kept of a suspended Job. It has no pods, so only its template shows where it could run. */
+const SUSPENDED_JOB_FIELDS: Fields = {
+  ...JOB_FIELDS,
+  spec: { ...(JOB_FIELDS['spec'] as Fields), suspend: true, template: { spec: NODE_CONSTRAINTS } },
+}
+
+/** Most Jobs of a cluster have ended. Nothing reads how, so they all share this spec and status. */
+const DECIDED_JOB: Pick<Job, 'spec' | 'status'> = {
+  spec: { template: { spec: { containers: [] } } },
+  status: { conditions: [{ type: 'Complete', status: 'True' }] },
+}
+
+export function trimJob(job: Job): Job {
+  if (isDecided(job)) return { metadata: trimToName(job).metadata, ...DECIDED_JOB }
+  return trimmer<Job>(job.spec.suspend ? SUSPENDED_JOB_FIELDS : JOB_FIELDS)(job)
+}
+
+export const trimCronJob = trimmer<CronJob>({
+  metadata: { ...IDENTITY, deletionTimestamp: true },
+  spec: { jobTemplate: { spec: { template: { spec: NODE_CONSTRAINTS } } } },
+})
+
+/** Devices are only counted, and a node may have hundreds, so this one object stands for each of them. */
+const DEVICE = {}
+
+const trimSliceFields = trimmer<ResourceSlice>({
+  metadata: IDENTITY,
+  spec: { ...each(['driver', 'nodeName']), pool: each(['name', 'generation']) },
+})
+
+export function trimSlice(slice: ResourceSlice): ResourceSlice {
+  const { metadata, spec } = trimSliceFields(slice)
+  return { metadata, spec: { ...spec, devices: slice.spec.devices?.map(() => DEVICE) ?? [] } }
 }
 
 /** Returns the kinds that are cached with all of their fields, because a CEL health check names them and may read any field. */

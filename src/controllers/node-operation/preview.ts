@@ -139,7 +139,6 @@ async function previewRun(
   session: ClusterSession,
 ): Promise<RunPreview> {
   const facts = { ...start, observed: { ...start.observed, refusedRestarts: await previewRestarts(start, session) } }
-  const { scheduling } = facts.observed
   const { scale } = facts.lock
   const work = scale === undefined ? workOf(facts) : { queue: [], leftOut: [] }
   const members = scale === undefined ? queuedNodes(work) : leavingMembers(facts, scale)
@@ -151,7 +150,7 @@ async function previewRun(
   const drains = await previewDrains(deps, { facts, session, members })
   const foreseen = await runInSlices(deps.clock, foresee(facts, batches))
   const notes = [
-    ...(members.length === 0 ? [] : placementNotes(scheduling, placements)),
+    ...(members.length === 0 ? [] : placementNotes(facts, placements)),
     ...(await runInSlices(deps.clock, workloadNotes(facts, batches, foreseen))),
     ...notesOf(drains),
   ]

@@ -9,10 +9,11 @@ import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { belongsToNode, podName } from './pod.ts'
 
 const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict'
+const SAFE_VOLUMES = `${SAFE_TO_EVICT}-local-volumes`
 const KARPENTER = Annotation.karpenterDoNotDisrupt
 const DO_NOT_DISRUPT = [Annotation.doNotDisrupt, KARPENTER, 'karpenter.sh/do-not-evict']
 
-export const DISRUPTION_ANNOTATIONS: readonly string[] = [...DO_NOT_DISRUPT, SAFE_TO_EVICT]
+export const DISRUPTION_ANNOTATIONS: readonly string[] = [...DO_NOT_DISRUPT, SAFE_TO_EVICT, SAFE_VOLUMES]
 
 const isFalse = (value: string | undefined): boolean => value?.toLowerCase() === 'false'
 
@@ -41,12 +42,15 @@ function hasExpired({ metadata, status }: TrimmedPod, now: number): boolean {
   return lastsMs !== undefined && startedAt !== undefined && now >= startedAt + lastsMs
 }
 
+/** Setting Kobe's own annotation to `false` overrides the others, so Kobe may evict a pod that other tools must leave alone. */
+export const letsKobeDisrupt = ({ metadata }: TrimmedPod): boolean =>
+  isFalse(metadata.annotations?.[Annotation.doNotDisrupt])
+
 /** Returns true if the pod asks not to be disrupted. Finished, terminating, mirror and DaemonSet pods are never protected. */
 export function isProtected(pod: TrimmedPod, now: number): boolean {
   const { annotations, labels } = pod.metadata
   if (annotations === undefined || isFinished(pod) || isDeleting(pod) || belongsToNode(pod)) return false
-  // Setting Kobe's own annotation to `false` overrides the others, so Kobe may evict a pod that other tools must leave alone.
-  if (isFalse(annotations[Annotation.doNotDisrupt])) return false
+  if (letsKobeDisrupt(pod)) return false
   // `safe-to-evict: false` is ignored on the pods of Kobe's pool members, which set it only to keep the autoscaler
   // away. A PodDisruptionBudget protects a member while it is leased.
   const isPinned = isFalse(annotations[SAFE_TO_EVICT]) && labels?.[Label.managedBy] !== OPERATOR_NAME
@@ -54,8 +58,13 @@ export function isProtected(pod: TrimmedPod, now: number): boolean {
 }
 
 /** Returns true if the pod asks the cluster autoscaler to let it finish, and does not exempt Kobe from that. */
-export const asksToFinish = ({ metadata: { annotations } }: TrimmedPod): boolean =>
-  annotations?.[SAFE_TO_EVICT] === 'on-completion' && !isFalse(annotations[Annotation.doNotDisrupt])
+export const asksToFinish = (pod: TrimmedPod): boolean =>
+  pod.metadata.annotations?.[SAFE_TO_EVICT] === 'on-completion' && !letsKobeDisrupt(pod)
+
+/** Returns true if the pod tells the cluster autoscaler that this local volume may be lost. */
+export const mayLoseVolume = ({ metadata: { annotations = {} } }: TrimmedPod, volume: string): boolean =>
+  annotations[SAFE_TO_EVICT]?.toLowerCase() === 'true' ||
+  annotations[SAFE_VOLUMES]?.split(',').some((name) => name.trim() === volume) === true
 
 /** Returns the sorted `namespace/name` of the pods that ask not to be disrupted. */
 export const protectedPods = (pods: readonly TrimmedPod[], now: number): string[] =>

@@ -21,7 +21,9 @@ import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { labelsMatch } from '../../base/label-selector.ts'
+import type { SchedulingFacts } from '../placement/model.ts'
 import { asksToFinish, isProtected } from './do-not-disrupt.ts'
+import { lastAttempts } from './last-attempts.ts'
 import type { DrainObserved, DrainPolicy } from './model.ts'
 import { belongsToNode, hasEmptyDir, isMirror, isOverdue } from './pod.ts'
 import { budgetsAllowStaying, hasReturned } from './returning-pods.ts'
@@ -75,6 +77,10 @@ export function needsNewPlace(pod: TrimmedPod): boolean {
   return controllerOf(pod) !== undefined && occupiesNode(pod) && !isLongJob(pod)
 }
 
+/** Like `needsNewPlace`, but also leaves out the last attempts of Jobs, which the pod alone does not show. */
+export const needsPlaceIn = (facts: SchedulingFacts, pod: TrimmedPod): boolean =>
+  needsNewPlace(pod) && !lastAttempts(facts).has(pod.metadata.uid)
+
 /** Whether the pod would be lost with its node. Unlike `needsNewPlace`, this includes long jobs and pods without a controller. */
 export const occupiesNode = (pod: TrimmedPod): boolean =>
   !belongsToNode(pod) && !isFinished(pod) && !isDeleting(pod) && !hasDrainLabel(pod, 'skip')
@@ -127,17 +133,21 @@ function returned(pod: TrimmedPod, context: FilterContext): PodVerdict | undefin
     : undefined
 }
 
-export function isLongJob(pod: TrimmedPod, labels: DrainPolicy['longJobLabels'] = {}): boolean {
+export function isLongJob(
+  pod: TrimmedPod,
+  { longJobLabels: labels, lastAttempts: awaited }: Pick<DrainPolicy, 'longJobLabels' | 'lastAttempts'> = {},
+): boolean {
   const isMatched =
     hasDrainLabel(pod, 'wait-completed') ||
     asksToFinish(pod) ||
-    (Object.keys(labels).length > 0 && labelsMatch(labels, pod.metadata.labels))
+    awaited?.has(pod.metadata.uid) === true ||
+    (labels !== undefined && Object.keys(labels).length > 0 && labelsMatch(labels, pod.metadata.labels))
   return isMatched && !isFinished(pod) && !isDeleting(pod) && !hasDrainLabel(pod, 'skip')
 }
 
 function labelledWait(pod: TrimmedPod, { policy, now }: FilterContext): PodVerdict | undefined {
   if (policy.longJobsUntil !== undefined && now >= policy.longJobsUntil) return undefined
-  return isLongJob(pod, policy.longJobLabels) ? { kind: 'wait', cause: 'LongJob' } : undefined
+  return isLongJob(pod, policy) ? { kind: 'wait', cause: 'LongJob' } : undefined
 }
 
 function doNotDisrupt(pod: TrimmedPod, { node, now }: FilterContext): PodVerdict | undefined {

@@ -14,6 +14,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { Cause, Driver } from '../../api/causes.ts'
 import type { ForcedPod } from '../../api/v1alpha1/availability-status.ts'
+import type { LastAttempts } from './last-attempts.ts'
 import type { PodRef } from './pod.ts'
 
 const ON_TIMEOUT = {
@@ -50,6 +51,8 @@ export interface DrainPolicy {
    * were `wait-completed`.
    */
   readonly longJobLabels?: Readonly<Record<string, string>> | undefined
+  /** The pods whose eviction would fail their Job for good. They are long jobs too. */
+  readonly lastAttempts?: LastAttempts | undefined
   /** The time after which the drain evicts long jobs instead of waiting for them, in epoch milliseconds. If absent, it never does. */
   readonly longJobsUntil?: number
   /** Whether the drain, after it has evicted a pod with a volume, waits until the replacement pod is Ready. */

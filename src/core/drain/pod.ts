@@ -1,8 +1,9 @@
 /** Reads the properties of a pod that drains and placement depend on. */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
-import { controllerOf } from '../../api/resource.ts'
+import { isFinished, type TrimmedPod, type Volume } from '../../api/builtin/pod.ts'
+import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
+import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import { CORDON_TAINT, isTolerated } from '../placement/taints.ts'
 import { groupKeyOf, groupSetOf, isGroupWorker } from './pod-groups.ts'
@@ -48,12 +49,10 @@ export function hasEmptyDir({ spec }: TrimmedPod): boolean {
   return (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined)
 }
 
-/**
- * Returns true if the pod has an emptyDir volume on disk. Volumes in memory are ignored, because they do not survive a
- * node restart anyway, and service meshes add one to every pod.
- */
-export const hasEmptyDirOnDisk = ({ spec }: TrimmedPod): boolean =>
-  (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined && !emptyDir.medium)
+/** Volumes in memory do not count, because they do not survive a node restart anyway, and service meshes add one to every pod. */
+export const isEmptyDirOnDisk = ({ emptyDir }: Volume): boolean => emptyDir !== undefined && !emptyDir.medium
+
+export const hasEmptyDirOnDisk = ({ spec }: TrimmedPod): boolean => (spec?.volumes ?? []).some(isEmptyDirOnDisk)
 
 /** Returns the `namespace/name` of all of the pod's PersistentVolumeClaims, including those of ephemeral volumes. */
 export const claimsOf = (pod: TrimmedPod): readonly string[] => [...lastingClaimsOf(pod), ...ephemeralClaimsOf(pod)]
@@ -128,3 +127,12 @@ export function podFilter(
 }
 
 export const DEFAULT_GRACE_SECONDS = 30
+
+/** Returns true if evicting the pod loses its work, as with a Job, a step of a workflow or a CI runner. */
+export function isRunningJob(pod: TrimmedPod): boolean {
+  const { labels = {} } = pod.metadata
+  const isOurs = labels[Label.managedBy] === OPERATOR_NAME || labels[Label.healthCheck] !== undefined
+  const { kind = 'Job' } = controllerOf(pod) ?? {}
+  const runsOnce = kind === 'Job' || (pod.spec?.restartPolicy ?? 'Always') !== 'Always'
+  return runsOnce && !isFinished(pod) && !isDeleting(pod) && !isMirror(pod) && !isOurs
+}

@@ -1,5 +1,7 @@
 /** Defines the objects that decide where a pod can run, with the fields that the filters read, and the results of a placement. */
+
 import type { Deployment, ReplicaSet, StatefulSet } from '../../api/builtin/apps.ts'
+import type { CronJob, Job } from '../../api/builtin/batch.ts'
 import type { KubeEvent, LimitRange, ResourceQuota, Service } from '../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
 import type { Node } from '../../api/builtin/node.ts'
@@ -41,8 +43,13 @@ export interface Unreadable {
   readonly resource: string
   /** Whether the operator lacks the permission to list the resource. If not, the next attempt may succeed. */
   readonly forbidden: boolean
+  /** Set if the cluster does not have the resource in the version that Kobe reads. No later attempt succeeds then either. */
+  readonly isUnserved?: true
   readonly message: string
 }
+
+/** Returns true if the next attempt to list the resource may succeed, so that it is worth waiting for. */
+export const isPassing = ({ forbidden, isUnserved }: Unreadable): boolean => !forbidden && !isUnserved
 
 /**
  * The cluster's objects that placement reads. A list that is undefined could not be read or was not needed. It never
@@ -61,6 +68,9 @@ export interface SchedulingFacts {
   readonly statefulSets?: readonly StatefulSet[] | undefined
   /** The ReplicaSets that belong to no Deployment. */
   readonly replicaSets?: readonly ReplicaSet[] | undefined
+  /** The Jobs. They are also absent during an operation that does not wait for their last attempts. */
+  readonly jobs?: readonly Job[] | undefined
+  readonly cronJobs?: readonly CronJob[] | undefined
   /** The Events of StatefulSets whose pods could not be created. A StatefulSet's status does not report that. */
   readonly failedCreations?: readonly KubeEvent[] | undefined
   /** The Events of pods whose sandbox could not be created. By their status alone, such pods look as if they were pulling an image. */

@@ -1,6 +1,6 @@
 /**
  * Finds the data that is on a single machine, and its node. That is the data of bound or retained PersistentVolumes,
- * and the `hostPath` folders of a StatefulSet's pods:
+ * and the `hostPath` folders and `emptyDir` volumes of a StatefulSet's pods:
  *
  *   `local` or `hostPath`  -> the node that its affinity selects; if that leaves a choice, the node where it is or was used
  *   any other kind         -> the node whose name or ID its affinity requires, unless the affinity also names another node
@@ -15,6 +15,7 @@ import { memoize } from '../../base/memoize.ts'
 import { someOf } from '../../base/some-of.ts'
 import { occupiesNode } from '../drain/filters.ts'
 import { claimsOf, ephemeralClaimsOf, podFilter, podName } from '../drain/pod.ts'
+import { describeDataDirs, guardedDataDirs, podsWithDataDirs } from './empty-dirs.ts'
 import { identifies } from './future-nodes.ts'
 import { hostFoldersOf } from './host-folders.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
@@ -38,6 +39,8 @@ export interface OnlyCopy {
   readonly node: string
   /** Set if nothing says which node has the data, so that it may be any. */
   readonly isUnlocated?: true
+  /** Set if the data is in an `emptyDir`, and so ends with its pod. */
+  readonly isEmptyDir?: true
 }
 
 interface Located extends Omit<OnlyCopy, 'node'> {
@@ -83,6 +86,15 @@ export const foldersLostByDrain = (facts: SchedulingFacts, node: string): OnlyCo
     .flatMap(foldersOfMember)
     .map(({ volume, title }) => ({ volume, title, node }))
 
+/** Returns the data that would end with the pods of this node. A pod that the drain skips keeps it, unless the machine ends too. */
+export const emptyDirsOn = (facts: SchedulingFacts, node: string, endsMachine: boolean): OnlyCopy[] =>
+  podsWithDataDirs(facts, node).flatMap((pod) => {
+    const dirs = endsMachine || occupiesNode(pod) ? guardedDataDirs(facts, pod) : []
+    return dirs.length === 0 ? [] : { volume: setOf(pod), title: describeDataDirs(pod, dirs), node, isEmptyDir: true }
+  })
+
+const setOf = (pod: TrimmedPod): string => `${pod.metadata.namespace}/${controllerOf(pod)?.name}`
+
 export function describeOnlyCopies(copies: readonly OnlyCopy[]): string {
   const subjectOf = ({ node, isUnlocated }: OnlyCopy): string => `${node} ${isUnlocated ? 'may hold' : 'holds'}`
   return [...Map.groupBy(copies, subjectOf)]
@@ -109,11 +121,10 @@ function locateAll(facts: SchedulingFacts): Locations {
 
 /** Returns the data that a StatefulSet's pod keeps in folders of its node. Other workloads expect to start anywhere without theirs. */
 function foldersOfMember(pod: TrimmedPod): Located[] {
-  const owner = controllerOf(pod)
-  const folders = owner?.kind === 'StatefulSet' ? hostFoldersOf(pod) : []
+  const folders = controllerOf(pod)?.kind === 'StatefulSet' ? hostFoldersOf(pod) : []
   if (folders.length === 0 || !pod.spec?.nodeName) return []
   const title = `the hostPath ${folders.join(' and ')} of pod ${podName(pod)}`
-  return [{ volume: `${pod.metadata.namespace}/${owner?.name}`, title, nodes: [pod.spec.nodeName], replicated: false }]
+  return [{ volume: setOf(pod), title, nodes: [pod.spec.nodeName], replicated: false }]
 }
 
 function locateVolumes(facts: SchedulingFacts): Located[] {

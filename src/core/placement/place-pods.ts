@@ -15,7 +15,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { budgetName, budgetsOf } from '../drain/budgets.ts'
-import { needsNewPlace } from '../drain/filters.ts'
+import { needsPlaceIn } from '../drain/filters.ts'
 import { belongsToNode, lastingClaimsOf, podName } from '../drain/pod.ts'
 import { checkFor, UNSCHEDULABLE } from './filters.ts'
 import { claimsDevices, closeNodes, type Found, findPlace, type Search } from './find-place.ts'
@@ -109,7 +109,7 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   const hasRoom = ({ resident }: Mover): number =>
     Number(snapshot.placeholdersOf(resident.pod).some(({ host }) => host))
   const movers = leaving
-    .flatMap((host) => evict(snapshot, host))
+    .flatMap((host) => evict(facts, snapshot, host))
     .toSorted((a, b) => hasRoom(b) - hasRoom(a) || hardestFirst(a, b))
   const duringDrain = new Map([...closed, ...closeNodes(snapshot, request.leaving, UNSCHEDULABLE)])
   const search = { closed: duringDrain, preferred: joined, before, provenRoom: request.provenRoom }
@@ -166,12 +166,12 @@ function addNode(snapshot: Snapshot, node: PlacementNode): Host {
   return host
 }
 
-function evict(snapshot: Snapshot, from: Host): Mover[] {
+function evict(facts: SchedulingFacts, snapshot: Snapshot, from: Host): Mover[] {
   snapshot.setNode(cordonedNode(from.node))
   const evicted = from.residents.filter(({ pod }) => !belongsToNode(pod))
   for (const resident of evicted) snapshot.move(resident, undefined)
   return evicted
-    .filter(({ pod }) => needsNewPlace(pod))
+    .filter(({ pod }) => needsPlaceIn(facts, pod))
     .map((resident) => ({ resident, from, judgement: { verdict: 'DoesNotFit' } }))
 }
 
@@ -220,7 +220,7 @@ function preemptFor(facts: SchedulingFacts, movers: readonly Mover[], search: Se
       for (const resident of leaving) snapshot.move(resident, undefined)
       for (const pod of found.victims) taken.add(pod)
       snapshot.move(mover.resident, host)
-      return leaving.filter(({ pod }) => needsNewPlace(pod)).map((resident) => moverOf(resident, host))
+      return leaving.filter(({ pod }) => needsPlaceIn(facts, pod)).map((resident) => moverOf(resident, host))
     })
   placeAll(snapshot, victims, search)
   return victims

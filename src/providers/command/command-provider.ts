@@ -35,6 +35,8 @@ import {
   withStartedRetirement,
 } from '../../core/maintain/retirement-stage.ts'
 import { COMMAND_PROVIDER } from '../../core/nodes/state/command.ts'
+import { withDevices } from '../../core/nodes/state/offer.ts'
+import { isPassing } from '../../core/placement/model.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
@@ -159,10 +161,14 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
       : stageOf(record, node, circumstances, clock.now())
     return machineAt(node, stage, resumed.has(name))
   }
-  function machinesOf(api: ClusterApi): Machine[] {
+  /** Only a replacement is compared with what another node offered. */
+  const readSlices = async (api: ClusterApi) =>
+    (store.record.options.retirement?.replaces ? await api.slices?.(true) : undefined) ?? {}
+  async function machinesOf(api: ClusterApi): Promise<Machine[]> {
+    const slices = await readSlices(api)
     const { record } = store
     const nodes = nodesOf(api)
-    const present = api.nodes.list()
+    const present = withDevices(api.nodes.list(), slices.objects)
     const retired = [...record.commands]
       .filter(([, command]) => command.retirement && isFinished(command))
       .map(([name, command]): Machine => {
@@ -211,7 +217,7 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
   return {
     type: COMMAND_PROVIDER,
     capabilities: () => capabilitiesOf(store.record),
-    listMachines: (cluster) => withClusterApi(cluster, async (api) => machinesOf(api)),
+    listMachines: (cluster) => withClusterApi(cluster, machinesOf),
     reboot: (cluster, name) =>
       withClusterApi(cluster, async (api) => {
         const node = nodesOf(api).get(name)
@@ -230,9 +236,13 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     serves: kubeadmServes,
     validateSettings: async () => [],
     isBusy: () => running.size > 0,
-    async pollLeases({ client, nodes }) {
+    async pollLeases(api) {
+      const { client, nodes } = api
       if (store.record.options.retirement) {
-        store.record = withReplacements(store.record, nodes.list())
+        const { objects, problem } = await readSlices(api)
+        // A new node that is accepted is never compared again, so it waits until its devices are known.
+        if (problem === undefined || !isPassing(problem))
+          store.record = withReplacements(store.record, withDevices(nodes.list(), objects))
         return
       }
       const present = nodesByName(nodes.list())

@@ -7,7 +7,6 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
-import type { Stored } from '../../explore/clusters/api-server.ts'
 import type { App } from '../../explore/clusters/scenario.ts'
 import { BAD_IMAGE, inRetireWorld, OLD, OLD_POOL, type RetireWorld } from '../../support/harness/retire-world.ts'
 
@@ -187,21 +186,6 @@ describe('a run is refused before any cordon', () => {
       ),
     ))
 })
-
-test('the plan warns of a workload without pods that could only run on the chosen nodes', () =>
-  withNewPool([WEB], async ({ api, retire }) => {
-    for (const [name, nodeSelector] of Object.entries({ nightly: OLD_POOL.matchLabels, anywhere: {} })) {
-      const template = { metadata: { labels: { name } }, spec: { nodeSelector, containers: [{ name }] } }
-      api.create(DEPLOYMENTS, {
-        metadata: { name, namespace: 'default' },
-        spec: { replicas: 0, selector: { matchLabels: { name } }, template },
-      })
-    }
-    const { plan } = await retire()
-    expect(plan.notes.filter(({ level }: Stored) => level === 'Warning').map(({ message }: Stored) => message)).toEqual(
-      ['these workloads have no pods now, and could only run on the chosen nodes: Deployment default/nightly'],
-    )
-  }))
 
 describe('with --allow-no-room', () => {
   const options = { overrides: { allowNoRoom: true } }

@@ -92,6 +92,7 @@ export function createHealthWorld(): HealthWorld {
         statefulSets: cache<StatefulSet>('statefulsets').list(),
         unreadable: [],
       }),
+      slices: async () => ({}),
       lastError: () => undefined,
       heardAt: () => 0,
       relist: () => undefined,

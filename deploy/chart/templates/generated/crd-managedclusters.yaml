@@ -726,7 +726,7 @@ spec:
                       type: integer
                       default: -1
                     deleteEmptyDirData:
-                      description: Whether pods that use an emptyDir may be evicted, which loses the data in that volume.
+                      description: Whether pods that use an emptyDir may be evicted, which loses the data in that volume. This does not accept the loss of the data of a StatefulSet, as `overrides.discardVolumes` does.
                       type: boolean
                       default: true
                     force:
@@ -734,7 +734,7 @@ spec:
                       type: boolean
                       default: false
                     waitCompleted:
-                      description: "Every operation postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. Without this field, only the label counts, and the default timeout applies."
+                      description: "Every operation postpones a node until its long jobs have finished. Long jobs are pods whose eviction would fail their Job for good, and pods that are labelled `kobe.kunobi.ninja/drain: wait-completed` or selected by `matchLabels`. Without this field, the default timeout applies."
                       type: object
                       properties:
                         matchLabels:
@@ -2609,6 +2609,30 @@ spec:
                         required:
                           - uid
                           - name
+                    emptyDirs:
+                      description: Pods of StatefulSets whose data in an `emptyDir` a drain deletes.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One pod.
+                        type: object
+                        properties:
+                          uid:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          name:
+                            description: The volumes and their pod.
+                            minLength: 1
+                            maxLength: 512
+                            type: string
+                        required:
+                          - uid
+                          - name
                     hostFolders:
                       description: The `hostPath` folders that moved pods could write to, and the unclaimed volumes, on machines that the operation ends.
                       x-kubernetes-list-type: atomic
@@ -2825,18 +2849,23 @@ spec:
                                 description: The allocatable amount of each extended resource, and of each size of huge pages.
                                 additionalProperties:
                                   type: string
+                              devices:
+                                type: object
+                                description: The number of devices in the ResourceSlices of the node, by driver.
+                                additionalProperties:
+                                  type: string
                               size:
                                 description: The instance type and the number of CPUs. Amounts are compared only between machines of one size.
                                 minLength: 1
                                 maxLength: 128
                                 type: string
                               requested:
-                                description: The resources that the pods of the node requested.
+                                description: The resources that the pods of the node requested, and the drivers whose devices they may have claimed.
                                 x-kubernetes-list-type: atomic
                                 maxItems: 32
                                 type: array
                                 items:
-                                  description: Name of a resource.
+                                  description: Name of a resource or a driver.
                                   minLength: 1
                                   maxLength: 317
                                   type: string
@@ -3265,18 +3294,23 @@ spec:
                             description: The allocatable amount of each extended resource, and of each size of huge pages.
                             additionalProperties:
                               type: string
+                          devices:
+                            type: object
+                            description: The number of devices in the ResourceSlices of the node, by driver.
+                            additionalProperties:
+                              type: string
                           size:
                             description: The instance type and the number of CPUs. Amounts are compared only between machines of one size.
                             minLength: 1
                             maxLength: 128
                             type: string
                           requested:
-                            description: The resources that the pods of the node requested.
+                            description: The resources that the pods of the node requested, and the drivers whose devices they may have claimed.
                             x-kubernetes-list-type: atomic
                             maxItems: 32
                             type: array
                             items:
-                              description: Name of a resource.
+                              description: Name of a resource or a driver.
                               minLength: 1
                               maxLength: 317
                               type: string
@@ -3351,18 +3385,23 @@ spec:
                             description: The allocatable amount of each extended resource, and of each size of huge pages.
                             additionalProperties:
                               type: string
+                          devices:
+                            type: object
+                            description: The number of devices in the ResourceSlices of the node, by driver.
+                            additionalProperties:
+                              type: string
                           size:
                             description: The instance type and the number of CPUs. Amounts are compared only between machines of one size.
                             minLength: 1
                             maxLength: 128
                             type: string
                           requested:
-                            description: The resources that the pods of the node requested.
+                            description: The resources that the pods of the node requested, and the drivers whose devices they may have claimed.
                             x-kubernetes-list-type: atomic
                             maxItems: 32
                             type: array
                             items:
-                              description: Name of a resource.
+                              description: Name of a resource or a driver.
                               minLength: 1
                               maxLength: 317
                               type: string
@@ -3679,18 +3718,23 @@ spec:
                             description: The allocatable amount of each extended resource, and of each size of huge pages.
                             additionalProperties:
                               type: string
+                          devices:
+                            type: object
+                            description: The number of devices in the ResourceSlices of the node, by driver.
+                            additionalProperties:
+                              type: string
                           size:
                             description: The instance type and the number of CPUs. Amounts are compared only between machines of one size.
                             minLength: 1
                             maxLength: 128
                             type: string
                           requested:
-                            description: The resources that the pods of the node requested.
+                            description: The resources that the pods of the node requested, and the drivers whose devices they may have claimed.
                             x-kubernetes-list-type: atomic
                             maxItems: 32
                             type: array
                             items:
-                              description: Name of a resource.
+                              description: Name of a resource or a driver.
                               minLength: 1
                               maxLength: 317
                               type: string

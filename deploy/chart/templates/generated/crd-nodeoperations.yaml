@@ -132,13 +132,13 @@ spec:
                       description: Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
                       type: boolean
                     allowLostResources:
-                      description: Extended resources and huge pages that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
+                      description: Extended resources, huge pages and devices that the change is meant to take away. The operation stops if a changed or new node offers less of any other.
                       x-kubernetes-list-type: atomic
                       minItems: 1
                       maxItems: 64
                       type: array
                       items:
-                        description: Name of a resource, such as `nvidia.com/gpu`.
+                        description: Name of a resource, such as `nvidia.com/gpu`, or of the driver of ResourceSlices.
                         minLength: 1
                         maxLength: 317
                         type: string
@@ -166,7 +166,7 @@ spec:
                       maxItems: 512
                       type: array
                       items:
-                        description: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders.
+                        description: The name of a PersistentVolume, or the `namespace/name` of a StatefulSet for its `hostPath` folders and `emptyDir` volumes.
                         minLength: 1
                         maxLength: 317
                         type: string

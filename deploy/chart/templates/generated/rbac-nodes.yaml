@@ -64,6 +64,21 @@ rules:
       - list
       - watch
   - apiGroups:
+      - batch
+    resources:
+      - cronjobs
+      - jobs
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - resource.k8s.io
+    resources:
+      - resourceslices
+    verbs:
+      - list
+      - watch
+  - apiGroups:
       - admissionregistration.k8s.io
     resources:
       - mutatingwebhookconfigurations
@@ -129,7 +144,6 @@ rules:
       - jobs
     verbs:
       - get
-      - list
       - create
       - delete
   - apiGroups:
@@ -186,7 +200,6 @@ rules:
       - deviceclasses
       - resourceclaims
       - resourceclaimtemplates
-      - resourceslices
     verbs:
       - list
   - apiGroups:

@@ -18,6 +18,7 @@ import { controllerKey, ownerName, podsByController } from '../../drain/pod.ts'
 import { groupKeyOf } from '../../drain/pod-groups.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { isPassing } from '../../placement/model.ts'
 import type { ClusterNode } from '../model.ts'
 import { isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
@@ -271,13 +272,16 @@ export const selectsObject = ({ namespaces, matchLabels }: WorkloadSelector, { m
   namespaces?.includes(metadata.namespace ?? '') !== false && labelsMatch(matchLabels, metadata.labels)
 
 /**
- * Returns a problem if listing workloads, Services or webhooks has failed, so that they are not mistaken for deleted. A
+ * Returns a problem if listing workloads, Jobs, ResourceSlices, Services or webhooks has failed, so that they are not mistaken for deleted. A
  * missing permission is not returned, because waiting would not fix it, and the plan reports it instead.
  */
 export function unreadableWorkloads({ observed }: RunFacts): Problem | undefined {
   const failed = observed.scheduling?.unreadable.find(
-    ({ resource, forbidden }) =>
-      !forbidden && /^(deployments|statefulsets|replicasets|services|\w+webhookconfigurations)$/.test(resource),
+    (one) =>
+      isPassing(one) &&
+      /^(deployments|statefulsets|replicasets|jobs|resourceslices|services|\w+webhookconfigurations)$/.test(
+        one.resource,
+      ),
   )
   return failed && { reason: NodeReason.NoData, message: `${failed.resource} could not be listed: ${failed.message}` }
 }

@@ -2,13 +2,16 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { DRAIN_TIMEOUT_SETTING } from '../../../api/v1alpha1/cloudstack-settings.ts'
+import { lastAttempts } from '../../drain/last-attempts.ts'
 import { DEFAULT_DRAIN_POLICY, type DrainPolicy } from '../../drain/model.ts'
 import type { NodesObserved } from '../model.ts'
 import { profileOf } from '../state/profile.ts'
 import { nodeTimeoutMs } from '../state/run-facts.ts'
 import { drainTimeoutOf } from '../state/timeouts.ts'
 
-export function drainPolicyOf(observed: Pick<NodesObserved, 'cluster' | 'operation' | 'capabilities'>): DrainPolicy {
+export function drainPolicyOf(
+  observed: Pick<NodesObserved, 'cluster' | 'operation' | 'capabilities' | 'scheduling'>,
+): DrainPolicy {
   const { spec } = observed.cluster
   const { retryInterval, gracePeriodSeconds, deleteEmptyDirData, force, onTimeout } = spec.drain
   const timeoutMs = parseDuration(drainTimeoutOf(spec)) ?? DEFAULT_DRAIN_POLICY.timeoutMs
@@ -26,5 +29,6 @@ export function drainPolicyOf(observed: Pick<NodesObserved, 'cluster' | 'operati
     driver: profileOf(observed).words.remediesFor,
     onTimeout,
     longJobLabels: spec.drain.waitCompleted?.matchLabels,
+    lastAttempts: observed.scheduling && lastAttempts(observed.scheduling),
   }
 }

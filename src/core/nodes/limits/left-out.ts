@@ -65,7 +65,7 @@ function protection(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'>
   const veto = disruptionVeto(member, isDead(facts, member))
   const reason = member.node?.inMaintenance ? NodeReason.MaintenanceUnfinished : NodeReason.DoNotDisrupt
   if (veto !== undefined) return { reason, message: `it ${veto}` }
-  const data = dataAtRisk(facts.observed, [member])
+  const data = dataAtRisk(facts.observed, [member], (one) => isDead(facts, one))
   // The node's name is replaced with "it", because the caller puts the name before this message.
   return data && { ...data, message: data.message.replace(member.name, 'it') }
 }

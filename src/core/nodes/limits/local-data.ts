@@ -1,6 +1,7 @@
 /**
  * Prevents the termination of a machine that has the only copy of a volume, unless the user has chosen to discard that
- * volume. A node that returns is kept only from a drain that would move a pod away from its data. Destroy is exempt.
+ * volume. A node that returns is kept only from a drain that would move a pod away from its data, or delete
+ * it with the pod. Destroy is exempt.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -10,6 +11,7 @@ import { claimsOf, ownerName, podName } from '../../drain/pod.ts'
 import { hostFoldersOf } from '../../placement/host-folders.ts'
 import {
   describeOnlyCopies,
+  emptyDirsOn,
   foldersLostByDrain,
   type OnlyCopy,
   onlyCopiesOn,
@@ -18,10 +20,11 @@ import {
 import { boundClaimOf } from '../../placement/snapshot.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
+import { isThroughCloudStack } from '../state/operation.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { profileOf } from '../state/profile.ts'
-import type { RunFacts } from '../state/run-facts.ts'
+import { isStopped, type RunFacts } from '../state/run-facts.ts'
 import { holding, note, POLL_MS, type Step } from '../state/step.ts'
 
 const terminates = (observed: NodesObserved): boolean => profileOf(observed).fate !== 'Returns'
@@ -33,25 +36,54 @@ const terminates = (observed: NodesObserved): boolean => profileOf(observed).fat
 const canLoseData = ({ machine, node }: ClusterNode): boolean =>
   machine === undefined ? node?.ready === true : machine.state !== 'Terminating'
 
-/** Returns the volumes that would be lost if these nodes went together, except those that the user has chosen to discard. */
-export function copiesAtRisk(observed: NodesObserved, going: readonly ClusterNode[]): OnlyCopy[] {
+type IsDead = (member: ClusterNode) => boolean
+
+const isNotReady: IsDead = ({ node }) => node?.ready === false
+
+/**
+ * Returns the volumes that would be lost if these nodes went together, except those that the user has chosen to
+ * discard. An `emptyDir` does not keep a node that is dead or stopped, whose pods Kubernetes evicts anyway. Nor does it
+ * keep one from CloudStack's callers, who have no way to accept the loss.
+ */
+export function copiesAtRisk(observed: NodesObserved, going: readonly ClusterNode[], isDead = isNotReady): OnlyCopy[] {
   const { scheduling } = observed
   if (scheduling === undefined) return []
   const { discardVolumes = [] } = overridesOf(observed)
   const names = going.map(({ name }) => name)
+  const onDisk = ({ name }: ClusterNode): OnlyCopy[] =>
+    terminates(observed) ? (onlyCopiesOn(scheduling, name, names) ?? []) : foldersLostByDrain(scheduling, name)
+  const inPods = (member: ClusterNode): OnlyCopy[] => {
+    const copies = emptyDirsOn(scheduling, member.name, terminates(observed))
+    return copies.length === 0 || isDead(member) || isStopped(member) || isThroughCloudStack(observed.operation)
+      ? []
+      : copies
+  }
   return going
     .filter(canLoseData)
-    .flatMap(({ name }) =>
-      terminates(observed) ? (onlyCopiesOn(scheduling, name, names) ?? []) : foldersLostByDrain(scheduling, name),
-    )
+    .flatMap((member) => [...onDisk(member), ...inPods(member)])
     .filter(({ volume }) => !discardVolumes.includes(volume))
 }
 
-export function dataAtRisk(observed: NodesObserved, going: readonly ClusterNode[]): Problem | undefined {
-  const copies = copiesAtRisk(observed, going)
-  if (copies[0] === undefined) return undefined
-  const pin = 'the pod would start on another node with an empty folder, so pin the pod to the node that has the data'
-  const advice = `${terminates(observed) ? 'move the data' : pin}, or give it up with --discard-volume ${copies[0].volume}`
+/** A message is cut off at a few hundred characters, so the option for any further volume is named by the next attempt. */
+const MAX_ADVISED = 3
+
+function wayToKeep(observed: NodesObserved, copies: readonly OnlyCopy[]): string {
+  if (copies.some(({ isEmptyDir }) => isEmptyDir))
+    return 'an eviction deletes an emptyDir, so move the data to a PersistentVolume'
+  return terminates(observed)
+    ? 'move the data'
+    : 'the pod would start on another node with an empty folder, so pin the pod to the node that has the data'
+}
+
+export function dataAtRisk(
+  observed: NodesObserved,
+  going: readonly ClusterNode[],
+  isDead?: IsDead,
+): Problem | undefined {
+  const copies = copiesAtRisk(observed, going, isDead)
+  if (copies.length === 0) return undefined
+  const options = [...new Set(copies.map(({ volume }) => `--discard-volume ${volume}`))].slice(0, MAX_ADVISED)
+  const advice = `${wayToKeep(observed, copies)}, or give it up with ${options.join(' ')}`
   return { reason: NodeReason.LocalData, message: `${describeOnlyCopies(copies)}: ${advice}` }
 }
 

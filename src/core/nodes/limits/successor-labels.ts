@@ -8,7 +8,7 @@ import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
-import { needsNewPlace } from '../../drain/filters.ts'
+import { needsPlaceIn } from '../../drain/filters.ts'
 import { podsByController } from '../../drain/pod.ts'
 import { identifies, nodeOf, successorOf } from '../../placement/future-nodes.ts'
 import type { PlacementNode, SchedulingFacts } from '../../placement/model.ts'
@@ -140,13 +140,15 @@ export function labelsAtRisk(facts: RunFacts, member: ClusterNode): Need[] {
     snapshotOf(scheduling)
       .host(member.name)
       ?.residents.map(({ pod }) => pod) ?? []
-  return pods.filter(needsNewPlace).flatMap((pod) => {
-    const keys = keysSelectedBy(pod.spec).filter((key) => Object.hasOwn(labels, key))
-    if (keys.length === 0) return []
-    const needs = [
-      ...keys.map((key) => `label ${key}=${labels[key]}`),
-      ...taints.map((one) => `taint ${barrierId(one)}`),
-    ]
-    return needs.map((what) => ({ pod, what }))
-  })
+  return pods
+    .filter((pod) => needsPlaceIn(scheduling, pod))
+    .flatMap((pod) => {
+      const keys = keysSelectedBy(pod.spec).filter((key) => Object.hasOwn(labels, key))
+      if (keys.length === 0) return []
+      const needs = [
+        ...keys.map((key) => `label ${key}=${labels[key]}`),
+        ...taints.map((one) => `taint ${barrierId(one)}`),
+      ]
+      return needs.map((what) => ({ pod, what }))
+    })
 }

@@ -1,14 +1,19 @@
 /** Summarizes the properties of a node's pods that decide when the node is changed: long jobs, service tier and volumes. */
 
 import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
-import { controllerOf, isDeleting } from '../../../api/resource.ts'
-import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
 import { protectedPods } from '../../drain/do-not-disrupt.ts'
 import { isLongJob } from '../../drain/filters.ts'
-import { belongsToNode, controllerKey, isMirror, podName } from '../../drain/pod.ts'
+import type { LastAttempts } from '../../drain/last-attempts.ts'
+import { belongsToNode, controllerKey, isRunningJob, podName } from '../../drain/pod.ts'
 import { servedClaims } from '../../drain/successors.ts'
 import type { WorkloadFacts } from '../model.ts'
+
+interface Circumstances {
+  readonly isInBatch?: boolean
+  readonly now?: number
+  readonly lastAttempts?: LastAttempts | undefined
+}
 
 /**
  * Summarizes one node's pods. `controllers` and `jobs` are filled only for nodes in the batch, because for all nodes of
@@ -17,15 +22,15 @@ import type { WorkloadFacts } from '../model.ts'
 export function workloadOf(
   { order, drain }: ManagedClusterSpec,
   pods: readonly TrimmedPod[],
-  isInBatch = true,
-  now = 0,
+  { isInBatch = true, now = 0, lastAttempts }: Circumstances = {},
 ): WorkloadFacts {
   const moved = pods.filter((pod) => !isFinished(pod) && !belongsToNode(pod))
   const runsTier = (entry: string): boolean => {
     const [label = '', value] = entry.split('=')
     return value !== undefined && moved.some(({ metadata }) => metadata.labels?.[label] === value)
   }
-  const longJobs = moved.filter((pod) => isLongJob(pod, drain.waitCompleted?.matchLabels))
+  const rules = { longJobLabels: drain.waitCompleted?.matchLabels, lastAttempts }
+  const longJobs = moved.filter((pod) => isLongJob(pod, rules))
   const created = longJobs.flatMap(({ metadata }) => metadata.creationTimestamp ?? []).sort()
   return {
     longJobs: longJobs.map(podName),
@@ -36,13 +41,4 @@ export function workloadOf(
     jobs: isInBatch ? moved.filter(isRunningJob) : [],
     protectedPods: protectedPods(pods, now),
   }
-}
-
-/** Returns true if evicting the pod loses its work, as with a Job, a step of a workflow or a CI runner. */
-export function isRunningJob(pod: TrimmedPod): boolean {
-  const { labels = {} } = pod.metadata
-  const isOurs = labels[Label.managedBy] === OPERATOR_NAME || labels[Label.healthCheck] !== undefined
-  const { kind = 'Job' } = controllerOf(pod) ?? {}
-  const runsOnce = kind === 'Job' || (pod.spec?.restartPolicy ?? 'Always') !== 'Always'
-  return runsOnce && !isFinished(pod) && !isDeleting(pod) && !isMirror(pod) && !isOurs
 }

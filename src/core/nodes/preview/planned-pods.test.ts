@@ -130,7 +130,7 @@ test("a restart does not move a StatefulSet's pod away from its hostPath folder"
         owner: 'db',
         ownerKind: 'StatefulSet',
         volumes: [{ name: 'data', hostPath: { path: '/srv/pg' } }],
-        containers: [{ volumeMounts: [{ name: 'data' }] }],
+        containers: [{ volumeMounts: [{ name: 'data', mountPath: '/data' }] }],
         ...more,
       }),
     ],

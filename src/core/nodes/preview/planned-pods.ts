@@ -2,7 +2,7 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
-import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../placement/model.ts'
+import type { PodPlacement, Unreadable, Verdict } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import { dataLeftBehind } from '../limits/local-data.ts'
 import { describePreemption } from '../limits/room.ts'
@@ -62,6 +62,9 @@ const WITHOUT: Readonly<Record<string, string>> = {
   deployments: 'the operation does not wait for the pods of Deployments to be Ready, and may evict the last one',
   statefulsets: 'the operation does not wait for the pods of StatefulSets to be Ready, and may evict the last one',
   replicasets: 'the operation does not wait for the pods of ReplicaSets that have no Deployment to be Ready',
+  jobs: 'a Job that has no retry left is not waited for, and fails when its pod is evicted',
+  cronjobs: 'a retirement is not refused for a CronJob that can run only on its nodes',
+  resourceslices: 'a node that loses the devices of its ResourceSlices does not stop the operation',
   events: 'it is unknown why the pods of a StatefulSet are not created',
   services:
     'it is unknown whether a load balancer needs time to let go of a node, and which pods serve: the last endpoint of a Service may be evicted',
@@ -80,7 +83,7 @@ export const consequenceOf = ({ resource }: Unreadable): string => WITHOUT[resou
  * `placements` are those of all batches, in order.
  */
 export function placementNotes(
-  scheduling: SchedulingFacts | undefined,
+  { observed: { scheduling }, profile }: RunFacts,
   placements: readonly PodPlacement[],
   getNewNodes = false,
 ): Note[] {
@@ -88,6 +91,10 @@ export function placementNotes(
   const about = (reason: NodeReason, names: readonly string[], what: string, level: Note['level']): Note[] =>
     names.length === 0 ? [] : [note(reason, `${what}: ${someOf(names)}`, level)]
   const unknown = 'whether these pods fit is unknown, so the next batch waits until they are scheduled'
+  const [account, role] =
+    profile.words.remediesFor === 'operator'
+      ? ['the operator', 'the ClusterRole kobe-nodes']
+      : ['this account', 'deploy/rbac/maintain.yaml']
   const unplaced = getNewNodes
     ? 'these pods are down until an autoscaler has added a node'
     : 'without a place at the end'
@@ -95,11 +102,15 @@ export function placementNotes(
     ...about(NodeReason.NoRoom, podsWith(placements, 'DoesNotFit'), unplaced, getNewNodes ? 'Info' : 'Warning'),
     ...about(NodeReason.DrainPreview, podsWith(placements, 'Unknown'), unknown, 'Info'),
     ...scheduling.unreadable.map((unreadable) => {
-      const { resource, forbidden, message } = unreadable
+      const { resource, forbidden, isUnserved, message } = unreadable
       const why = forbidden
-        ? `the operator lacks the permission to list ${resource} (see the ClusterRole kobe-nodes)`
+        ? `${account} lacks the permission to list ${resource} (see ${role})`
         : `${resource} could not be listed (${message})`
-      return note(NodeReason.NoData, `${why}: ${consequenceOf(unreadable)}`, resource in WITHOUT ? 'Warning' : 'Info')
+      return note(
+        NodeReason.NoData,
+        `${why}: ${consequenceOf(unreadable)}`,
+        resource in WITHOUT && !isUnserved ? 'Warning' : 'Info',
+      )
     }),
   ]
 }

@@ -1,33 +1,29 @@
 /**
- * Extends the dry-run plan of `kobe node retire` with its refusals and the nodes to which each workload moves. It also
- * warns of workloads that have no pods now and could run only on the nodes being retired.
+ * Extends the dry-run plan of `kobe node retire` with its refusals and the nodes to which each workload moves.
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { ownerName, toleratesCordon } from '../../drain/pod.ts'
-import { restartedNode } from '../../placement/future-nodes.ts'
-import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
-import { nodeMatches } from '../../placement/node-affinity.ts'
+import type { PodPlacement } from '../../placement/model.ts'
 import { placePods } from '../../placement/place-pods.ts'
-import { untolerated } from '../../placement/taints.ts'
 import type { Note } from '../../plan.ts'
 import { MAX_NAMED } from '../availability/records/interruptions.ts'
 import { foreseenDaemonsProblem } from '../availability/served-daemons.ts'
-import { allWorkloads, podsOfController } from '../availability/workloads.ts'
+import { podsOfController } from '../availability/workloads.ts'
 import { dataProblem } from '../limits/local-data.ts'
 import { describePreemption, placementRequest, podsWithoutRoom, roomAdvice } from '../limits/room.ts'
 import { isUnreachable, podsLeftOn } from '../limits/unreachable.ts'
 import type { ClusterNode } from '../model.ts'
 import type { PlannedMove, RolloutPlan } from '../state/cluster-insight.ts'
-import { isDue, isNotChosen } from '../state/command.ts'
+import { isDue } from '../state/command.ts'
 import { makesRoom } from '../state/make-room.ts'
 import { allOf, named, type Problem } from '../state/problem.ts'
 import { keepsEmptiedNodes } from '../state/profile.ts'
 import { isServing, podsOn, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
-import { listing } from './planned-workloads.ts'
+import { judgeIdleWorkloads } from './idle-workloads.ts'
 
 /**
  * Returns the plan with the additions for a retirement, or unchanged for any other operation. `placements` are those of
@@ -38,16 +34,21 @@ export function withRetirement(facts: RunFacts, plan: RolloutPlan, placements: r
   const chosen = facts.observed.members.filter(isDue)
   const data = dataProblem(facts.observed, chosen)
   const daemons = facts.profile.fate === 'Removed' ? foreseenDaemonsProblem(facts, chosen) : undefined
-  const refusals = [plan.refused as Problem | undefined, data, roomRefusal(facts, chosen), daemons].filter(
-    (problem) => problem !== undefined,
-  )
+  const idle = judgeIdleWorkloads(facts)
+  const refusals = [
+    plan.refused as Problem | undefined,
+    data,
+    roomRefusal(facts, chosen),
+    daemons,
+    idle.refusal,
+  ].filter((problem) => problem !== undefined)
   return {
     ...plan,
     ...(refusals.length > 0 && { refused: allOf(refusals) }),
     moves: movesOf(facts, placements),
     notes: [
       ...plan.notes,
-      ...idleWorkloadNotes(facts),
+      ...idle.notes,
       ...returningPodNotes(facts, chosen),
       ...unreachableNotes(facts, chosen),
       ...karpenterNotes(facts, chosen),
@@ -97,26 +98,6 @@ function movesOf(facts: RunFacts, placements: readonly PodPlacement[]): PlannedM
       ...(own.some(({ needsRoom }) => needsRoom) && { needRoom: own.filter(({ needsRoom }) => needsRoom).length }),
     }))
     .sort((a, b) => b.unplaced - a.unplaced || a.workload.localeCompare(b.workload))
-}
-
-function idleWorkloadNotes(facts: RunFacts): Note[] {
-  const { scheduling } = facts.observed
-  if (scheduling === undefined || !keepsEmptiedNodes(facts.profile)) return []
-  const nodesThat = (matches: (member: ClusterNode) => boolean): PlacementNode[] =>
-    scheduling.nodes
-      .filter(({ metadata }) => [facts.byName.get(metadata.name) ?? []].flat().some(matches))
-      .map(restartedNode)
-  const chosen = nodesThat(isDue)
-  const staying = nodesThat(isNotChosen)
-  const names = allWorkloads(facts).flatMap(({ kind, name, object, pods }) => {
-    const spec = object?.spec.template.spec
-    if (spec === undefined || kind === 'ReplicaSet' || pods.length > 0) return []
-    const admits = (node: PlacementNode): boolean =>
-      nodeMatches(spec, node) && untolerated(node.spec?.taints, spec.tolerations ?? []) === undefined
-    return chosen.some(admits) && !staying.some(admits) ? name : []
-  })
-  const title = 'these workloads have no pods now, and could only run on the chosen nodes'
-  return listing(NodeReason.NoRoom, title, names, 'Warning')
 }
 
 function returningPodNotes(facts: RunFacts, chosen: readonly ClusterNode[]): Note[] {

@@ -9,7 +9,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { mapInSteps, type Steps } from '../../../base/steps.ts'
 import { budgetState } from '../../drain/budgets.ts'
 import { DRAIN_LABELS, isLongJob, needsNewPlace } from '../../drain/filters.ts'
-import { hasOperator, ownerName, podName } from '../../drain/pod.ts'
+import { hasOperator, isRunningJob, ownerName, podName } from '../../drain/pod.ts'
 import { FINDINGS } from '../../drain/preview.ts'
 import type { Note } from '../../plan.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/blocking-pods.ts'
@@ -20,7 +20,7 @@ import { lastingRefusal } from '../availability/refusals/refusals.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
 import { allWorkloads, budgetsCovering, nodeNameOf, workloadOfPod } from '../availability/workloads.ts'
-import { isRunningJob } from '../limits/workload.ts'
+import { drainPolicyOf } from '../limits/drain-policy.ts'
 import type { ForeseenGap } from '../state/cluster-insight.ts'
 import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
 import { isForced, isServing, podsOn, type RunFacts } from '../state/run-facts.ts'
@@ -60,10 +60,10 @@ export function* foresee(facts: RunFacts, batches: readonly DrainedTogether[]): 
   const members = batches.flatMap((batch) => batch.members)
   const podsByNode = yield* mapInSteps(members.filter(isServing), ({ name }) => podsOn(facts, name))
   const pods = podsByNode.flat()
-  const isLong = (pod: TrimmedPod): boolean => isLongJob(pod, facts.spec.drain.waitCompleted?.matchLabels)
+  const policy = drainPolicyOf(facts.observed)
   const jobs = members
     .flatMap(({ name }) => podsOn(facts, name))
-    .filter((pod) => isRunningJob(pod) && !isLong(pod) && !isMovedByOperator(facts, pod))
+    .filter((pod) => isRunningJob(pod) && !isLongJob(pod, policy) && !isMovedByOperator(facts, pod))
   const victims = batches.map((batch) => victimsOf(facts, batch))
   const gaps = [
     ...forecasts.flatMap(({ gap }) => gap ?? []),
@@ -96,6 +96,10 @@ export function* workloadNotes(
   const without = (what: ForeseenGap['loses']): string[] =>
     gaps.flatMap(({ workload, loses, cause }) => (loses === what ? `${workload} (${cause})` : []))
   const flapping = pods.filter((pod) => isFlapping(pod, facts.now))
+  const policy = drainPolicyOf(facts.observed)
+  const awaited = pods
+    .filter((pod) => policy.lastAttempts?.has(pod.metadata.uid) && isLongJob(pod, policy))
+    .map(ownerName)
   const bare = new Set(pods.filter((pod) => !controllerOf(pod)).map(ownerName))
   const warn = (what: string, names: readonly string[]) => listing(NodeReason.Interruption, what, names, 'Warning')
   const inform = (what: string, names: readonly string[]) => listing(NodeReason.DrainPreview, what, names)
@@ -103,9 +107,10 @@ export function* workloadNotes(
     ...warn('these workloads will be without a Ready pod for a while', without('EveryPod')),
     ...warn('these workloads will be without a majority for a while', without('Majority')),
     ...warn(
-      `these will be ended while running, and fail if they have no retry left, unless their pods have the label ${DRAIN_LABELS[0]}=wait-completed`,
+      `these will be ended while running, and lose their work so far, unless their pods have the label ${DRAIN_LABELS[0]}=wait-completed`,
       jobs.filter((job) => !bare.has(job)),
     ),
+    ...inform('an eviction would fail these for good, so their nodes wait until their pods have finished', awaited),
     ...warn(
       'these have no controller, so they are gone for good once they are evicted',
       jobs.filter((job) => bare.has(job)),

@@ -108,9 +108,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
       ...planNotes(observed, facts, batches),
       ...notes,
       ...folderNotes(facts, batches),
-      ...(batches.length + work.leftOut.length === 0
-        ? []
-        : placementNotes(observed.scheduling, placements, waitsForNewNodes(facts))),
+      ...(batches.length + work.leftOut.length === 0 ? [] : placementNotes(facts, placements, waitsForNewNodes(facts))),
     ],
   })
   return withRetirement(facts, plan, placements)

@@ -65,7 +65,7 @@ const INTERRUPTIONS = [
   row(cancelledWhileWaiting, 'Ignore', 'Ignore', 'Defer', 'Ignore'),
   row(podsNeedTheNode, 'Postpone', 'Postpone', 'Withdraw', 'Withdraw'),
   row(longJob, 'Postpone', 'Postpone', 'Defer', 'Withdraw'),
-  row(onlyCopy, 'Ignore', 'Postpone', 'Defer', 'Fail'),
+  row(onlyCopy, 'Postpone', 'Postpone', 'Defer', 'Fail'),
   row(blockedBeforeOthers, 'Postpone', 'Postpone', 'Defer', 'Ignore'),
   row(lacksRoom, 'Postpone', 'Postpone', 'Withdraw', 'Ignore'),
   row(maintenanceWindowClosed, 'Ignore', 'Ignore', 'Defer', 'Ignore'),

@@ -12,7 +12,7 @@ import { displacedPods } from '../availability/evicted-pods.ts'
 import { describeClosedFailures, describeUnsoundNodes } from '../availability/proof/watched-nodes.ts'
 import { damageAfter } from '../availability/records/damage.ts'
 import { describeDeletedPods } from '../availability/records/forced-pods.ts'
-import { endedJobs, notAwaited, titled } from '../availability/records/interruptions.ts'
+import { endedJobs, lostEmptyDirs, notAwaited, titled } from '../availability/records/interruptions.ts'
 import { disturbedWorkloads, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nameWithKind } from '../availability/workloads.ts'
 import { workOf } from '../batches/pick-batch.ts'
@@ -278,6 +278,7 @@ function unseenGaps(facts: RunFacts): string[] {
 const otherInterruptions = (facts: RunFacts): string[] => [
   ...describeDeletedPods(facts),
   ...titled('Ended while running', endedJobs(facts)),
+  ...titled('Data lost', lostEmptyDirs(facts)),
   ...titled('Data left behind in hostPath folders or unclaimed volumes', facts.lock.hostFolders ?? []),
   ...titled('Preempted', preemptedWorkloads(facts)),
   ...titled('Pending for lack of room', strandedPods(facts)),

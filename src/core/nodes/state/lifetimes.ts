@@ -31,7 +31,16 @@ const LIFETIMES = {
   ...lasting('Operation', 'name', 'uid', 'type', 'startedAt', 'from', 'entered', 'wanted', 'scale', 'batch'),
   ...lasting('Operation', 'resumes', 'lastBatchAt', 'batches', 'repairs', 'done', 'restarted', 'gone', 'afterNode'),
   ...lasting('Operation', 'watched', 'recoveriesAt', 'noNodeCame', 'openBudgets', 'neededLabels', 'preempted'),
-  ...lasting('Operation', 'gaps', 'interrupted', 'hostFolders', 'forcedPods', 'unstoppedDaemons', 'lostCordons'),
+  ...lasting(
+    'Operation',
+    'gaps',
+    'interrupted',
+    'emptyDirs',
+    'hostFolders',
+    'forcedPods',
+    'unstoppedDaemons',
+    'lostCordons',
+  ),
   ...lasting('Operation', 'finished', 'turns'),
   ...lasting('Run', 'daemons', 'workloads', 'evicted'),
 } satisfies Record<keyof OperationLock, Lifetime>

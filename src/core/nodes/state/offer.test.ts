@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Node } from '../../../api/builtin/node.ts'
-import { lostResources, offerOf } from './offer.ts'
+import type { ResourceSlice } from '../../../api/builtin/resource-slice.ts'
+import { describeLoss, lostResources, offerOf, withDevices } from './offer.ts'
 
 const GPU = 'nvidia.com/gpu'
 
@@ -40,4 +41,38 @@ test('a resource under kubernetes.io may change, even if an earlier release has 
   const before = offer({ [batchCpu]: '2400' })
   expect(before.resources).toEqual({})
   expect(lost({ ...before, resources: { [batchCpu]: '2400' } }, offer({ [batchCpu]: '2390' }), {})).toEqual([])
+})
+
+const NODE = { metadata: { name: 'node', uid: 'uid' } } as Node
+
+const slice = (driver: string, count: number, generation = 1, nodeName = 'node'): ResourceSlice => ({
+  metadata: { name: 'slice', uid: 'slice' },
+  spec: { driver, nodeName, pool: { name: nodeName, generation }, devices: Array.from({ length: count }, () => ({})) },
+})
+
+const offerWith = (slices: ResourceSlice[] | undefined) => offerOf(withDevices([NODE], slices)[0]!)
+
+test('devices are counted for each driver, in the newest generation of each pool', () => {
+  const slices = [slice('gpu', 8), slice('gpu', 2, 2), slice('gpu', 1, 2), slice('nic', 1), slice('nic', 4, 1, 'other')]
+  expect(offerWith(slices).devices).toEqual({ gpu: '3', nic: '1' })
+})
+
+test('one driver does not make up for another, and the advice names each', () => {
+  const before = offerWith([slice('gpu', 4), slice('nic', 2)])
+  const after = offerWith([slice('gpu', 1), slice('fpga', 9)])
+  expect(describeLoss(lostResources(before, after, {}))).toBe(
+    'offers 1 device of gpu instead of 4, 0 devices of nic instead of 2 (if that is intended, add --allow-lost-resource gpu --allow-lost-resource nic)',
+  )
+  expect(lost(before, after, { allowLostResources: ['gpu'] })).toEqual(['nic'])
+})
+
+test('slices that were not read, before or after the change, are no loss', () => {
+  const read = offerWith([slice('gpu', 4)])
+  expect(lost(read, offerWith([]), {})).toEqual(['gpu'])
+  expect([lost(read, offerWith(undefined), {}), lost(offerWith(undefined), offerWith([]), {})]).toEqual([[], []])
+})
+
+test('a node stays the same object when only the slices of other nodes change', () => {
+  const [first] = withDevices([NODE], [slice('gpu', 4)])
+  expect(withDevices([NODE], [slice('gpu', 4), slice('gpu', 1, 1, 'other')])[0]).toBe(first)
 })

@@ -51,7 +51,7 @@ export function beforeChangeOf({ metadata }: Node): BeforeChange | undefined {
   const isOffer =
     offer === undefined ||
     (offer?.resources instanceof Object &&
-      isNames([offer.size, ...Object.values(offer.resources)]) &&
+      isNames([offer.size, ...Object.values(offer.resources), ...Object.values(offer.devices ?? {})]) &&
       isNames(offer.requested))
   return isOffer && [taints, unreadyDaemons, failedControllers].every((list) => isNames(list)) ? stored : undefined
 }

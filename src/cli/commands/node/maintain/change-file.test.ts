@@ -73,6 +73,14 @@ test.each([
   expect(await maintain(FILE, ...flags)).toMatchObject({ code: 2, requests: 0, stderr: expect.stringContaining(text) })
 })
 
+test.each([
+  ['a key', `${FILE}discardVolume: [default/redis]\n`, []],
+  ['a flag', FILE, ['--discard-volume', 'default/redis']],
+])('data may be given up beside waves, with %s', async (_how, file, flags) => {
+  const { requests, stderr } = await maintain(file, ...flags)
+  expect(requests, stderr).toBeGreaterThan(0)
+})
+
 test('the schema accepts that file, and refuses what Kobe refuses', () => {
   const schema = JSON.parse(readFileSync(join(ROOT, 'deploy/change.schema.json'), 'utf8'))
   const validate = new Ajv({ allowUnionTypes: true }).compile(schema)

@@ -18,7 +18,7 @@ export const FLAGS_ONLY: readonly string[] = [
 ]
 
 /** These mean something else in each cluster, so beside waves they are flags that need `--context`. */
-export const OF_ONE_CLUSTER = ['node', 'skip', 'clusterName', 'report', 'discardVolume'] as const
+export const OF_ONE_CLUSTER = ['node', 'skip', 'clusterName', 'report'] as const
 
 export interface FileKey {
   readonly type: 'flag' | 'text' | 'duration' | 'amount'

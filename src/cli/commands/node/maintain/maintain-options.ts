@@ -141,7 +141,7 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
   Pace: {
     '--order-by <label>': { both: asInRollout('--order-by') },
     '--job-timeout <duration>': {
-      both: `how long a node waits for its pods with the label kobe.kunobi.ninja/drain=wait-completed, before they are evicted (default: ${DEFAULT_JOB_TIMEOUT})`,
+      both: `how long a node waits for Jobs that have no retry left, and for pods with the label kobe.kunobi.ninja/drain=wait-completed, before they are evicted (default: ${DEFAULT_JOB_TIMEOUT})`,
     },
     '--recreates': { maintain: 'the command makes each Node register anew, as a reinstallation does' },
     '--no-settle-every-node': {
@@ -230,7 +230,7 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     '--discard-volume <name>': {
       maintain: asInRollout('--discard-volume'),
       retire:
-        'accept losing the data of this PersistentVolume, or the hostPath folders of the StatefulSet NAMESPACE/NAME, with its node; may be repeated',
+        'accept losing the data of this PersistentVolume, or the hostPath and emptyDir volumes of the StatefulSet NAMESPACE/NAME, with its node; may be repeated',
       repeatable: true,
     },
     '--ignore-locks': { maintain: refused('--ignore-locks'), hidden: true },
@@ -241,7 +241,8 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     },
     '--allow-lost-resource <name>': {
       maintain: asInRollout('--allow-lost-resource'),
-      retire: 'new or staying nodes may offer less of this resource, such as a GPU; may be repeated',
+      retire:
+        'new or staying nodes may offer less of this resource, such as a GPU, or fewer devices of this driver; may be repeated',
       repeatable: true,
     },
   },

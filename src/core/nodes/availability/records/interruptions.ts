@@ -1,4 +1,7 @@
-/** Collects two lists for the result of an operation: the Jobs that lost their pod, and the workloads that it did not wait for. */
+/**
+ * Collects three lists for the result of an operation: the Jobs that lost their pod, the data that ended with its pod,
+ * and the workloads that it did not wait for.
+ */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../../api/resource.ts'
@@ -6,7 +9,10 @@ import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-sta
 import { someOf } from '../../../../base/some-of.ts'
 import { isLongJob } from '../../../drain/filters.ts'
 import { ownerName } from '../../../drain/pod.ts'
+import { describeDataDirs, podsWithDataDirs } from '../../../placement/empty-dirs.ts'
+import { drainPolicyOf } from '../../limits/drain-policy.ts'
 import { isForced, type RunFacts } from '../../state/run-facts.ts'
+import { truncate } from '../../state/step-view.ts'
 import { surplusPods } from '../evicted-pods.ts'
 import { jobDeadline } from '../long-jobs.ts'
 import { workloadHealth } from '../workload-health.ts'
@@ -22,11 +28,12 @@ export const MAX_NAMED = 20
  * a node may only be cut off and still run its jobs.
  */
 export function jobsToEnd(facts: RunFacts): Interrupted {
-  const { spec, now } = facts
+  const { now } = facts
+  const policy = drainPolicyOf(facts.observed)
   return nodesToDrain(facts).flatMap((member) => {
     const mayFinish = !isForced(facts) && now < (jobDeadline(facts, member) ?? Number.POSITIVE_INFINITY)
     return (member.workload?.jobs ?? [])
-      .filter((pod) => !(mayFinish && isLongJob(pod, spec.drain.waitCompleted?.matchLabels)))
+      .filter((pod) => !(mayFinish && isLongJob(pod, policy)))
       .map((pod) => ({ uid: pod.metadata.uid, name: ownerName(pod) }))
   })
 }
@@ -53,6 +60,18 @@ export const unfinishedJobs = (facts: RunFacts): Interrupted =>
 
 export const endedJobs = (facts: RunFacts): string[] => [
   ...new Set(withoutSpared(facts, facts.lock.interrupted, isLive).map(({ name }) => name)),
+]
+
+/** Returns the pods with data in an `emptyDir` that the batch's drains are about to evict. */
+export function emptyDirsToEnd(facts: RunFacts): Interrupted {
+  const { scheduling } = facts.observed
+  return nodesToDrain(facts)
+    .flatMap(({ name }) => (scheduling ? podsWithDataDirs(scheduling, name) : []))
+    .map((pod) => ({ uid: pod.metadata.uid, name: truncate(describeDataDirs(pod)) }))
+}
+
+export const lostEmptyDirs = (facts: RunFacts): string[] => [
+  ...new Set(withoutSpared(facts, facts.lock.emptyDirs, isLive).map(({ name }) => name)),
 ]
 
 /**

@@ -53,7 +53,7 @@ import {
 } from '../workloads.ts'
 import { baselineOf, baselines, baselinesOfTest, mayLosePod } from './baselines.ts'
 import { gapTotals } from './gap-totals.ts'
-import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
+import { emptyDirsToEnd, jobsToEnd, unfinishedJobs } from './interruptions.ts'
 
 /**
  * Replaces the step's actions with a status write if the records in `status.operation` have changed. Otherwise it
@@ -100,6 +100,7 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
     ...(evicts ? baselines(facts) : baselinesOfTest(facts)),
     interrupted: bounded(merged(unfinishedJobs(facts), evicts ? jobsToEnd(facts) : [])),
     unstoppedDaemons: bounded(merged(lock.unstoppedDaemons ?? [], refusedDaemons(facts))),
+    emptyDirs: evicts ? bounded(merged(lock.emptyDirs ?? [], emptyDirsToEnd(facts))) : lock.emptyDirs,
     hostFolders: evicts ? hostFolders(facts) : lock.hostFolders,
     gaps: bounded(gapTotals(facts)),
     batch: lock.batch && batchRecords(facts, lock.batch, evicts),
