@@ -10,6 +10,7 @@ import { LOAD_BALANCERS } from './load-balancers.ts'
 import { MACHINES } from './machines.ts'
 import { PLACEMENT } from './placement.ts'
 import { WINDOWS } from './windows.ts'
+import { WORK_AND_DATA } from './work-and-data.ts'
 import { WORKLOADS } from './workloads.ts'
 
 export const HAZARDS = {
@@ -27,6 +28,7 @@ export const HAZARDS = {
   ...AUTOSCALERS,
   ...WINDOWS,
   ...LATER_PARTS,
+  ...WORK_AND_DATA,
 } as const satisfies Readonly<Record<string, Hazard>>
 
 export type HazardName = keyof typeof HAZARDS
