@@ -81,7 +81,7 @@ export const EXEMPTION_DEFECTS: readonly PlantedDefect[] = [
     [
       'a retirement is refused for a taint, although no node has it',
       'preview/planned-retirement',
-      'roomRefusal(facts, chosen), daemons',
+      'roomRefusal(facts, chosen),\n    daemons',
       "{ reason: 'NoRoom', message: 'untolerated taint example.com/agent-not-ready' }",
       'cluster 38',
     ],

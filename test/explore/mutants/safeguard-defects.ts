@@ -26,6 +26,31 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
       'idle GPUs vanish under rotate',
     ],
   ]),
+  ...breaking('N59', [
+    [
+      'ResourceSlices are not compared',
+      'state/offer',
+      '[...resources, ...devices]',
+      'resources',
+      'ResourceSlices vanish under maintain',
+    ],
+  ]),
+  ...breaking('N60', [
+    [
+      'data in an emptyDir keeps no node',
+      'limits/local-data',
+      ', ...inPods(member)]',
+      ']',
+      'a database has its data in an emptyDir under maintain',
+    ],
+    [
+      'a Job without a retry postpones no node',
+      'limits/workload',
+      'matchLabels, lastAttempts }',
+      'matchLabels }',
+      'a Job has no retry under maintain',
+    ],
+  ]),
   ...breaking('N46', [
     [
       'only served workloads are tried',

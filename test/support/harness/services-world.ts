@@ -44,7 +44,7 @@ function renderApp(name: string, { kind = 'Deployment', replicas = 1, annotation
   const restartPolicy = kind === 'Job' ? 'Never' : 'Always'
   const template = { metadata, spec: { containers: [{ name: 'main', image: name }], restartPolicy, ...app.pod } }
   const selector = { matchLabels: { app: name } }
-  const own = { Job: { backoffLimit: 0 }, DaemonSet: { selector } }[kind as string] ?? { selector, replicas }
+  const own = { Job: {}, DaemonSet: { selector } }[kind as string] ?? { selector, replicas }
   return { metadata: { name, namespace, annotations, labels: { app: name } }, spec: { template, ...own, ...app.spec } }
 }
 
