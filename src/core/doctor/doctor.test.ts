@@ -69,7 +69,10 @@ describe('rights', () => {
   })
 
   test('one that may be left out is a note', () => {
-    expect(lacking('jobs.batch')).toMatchObject([{ result: 'note', message: expect.stringContaining('Health checks') }])
+    expect(lacking('jobs.batch')).toMatchObject([
+      { result: 'error', message: expect.stringContaining('may not list/watch jobs.batch') },
+      { result: 'note', message: expect.stringContaining('Health checks') },
+    ])
   })
 
   test("the host's own nodes need the operator's rights, and the fix names the chart's value", () => {

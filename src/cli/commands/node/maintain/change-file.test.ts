@@ -77,7 +77,7 @@ test.each([
   ['a key', `${FILE}discardVolume: [default/redis]\n`, []],
   ['a flag', FILE, ['--discard-volume', 'default/redis']],
 ])('data may be given up beside waves, with %s', async (_how, file, flags) => {
-  const { requests, stderr } = await maintain(file, ...flags)
+  const { requests, stderr } = await maintain(file.replace('./patch.sh', process.execPath), ...flags)
   expect(requests, stderr).toBeGreaterThan(0)
 })
 
