@@ -6,11 +6,12 @@
 import type { Job } from '../../api/builtin/batch.ts'
 import { findCondition } from '../../api/builtin/common.ts'
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
-import { isDeleting } from '../../api/resource.ts'
+import { controllerOf, isDeleting } from '../../api/resource.ts'
+import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
 import { letsKobeDisrupt } from './do-not-disrupt.ts'
-import { isRunningJob, podsByController } from './pod.ts'
+import { isMirror, podsByController } from './pod.ts'
 
 /** The annotation in which a pod carries the number of earlier failures of its index. */
 export const INDEX_FAILURES = 'batch.kubernetes.io/job-index-failure-count'
@@ -25,6 +26,15 @@ const ENDINGS: ReadonlySet<string> = new Set(['Complete', 'Failed', 'SuccessCrit
 /** Returns true if the Job's outcome is decided, even if its last pods are still stopping. */
 export const isDecided = ({ status }: Job): boolean =>
   status?.conditions?.some((one) => ENDINGS.has(one.type) && one.status === 'True') === true
+
+/** Returns true if evicting the pod loses its work, as with a Job, a step of a workflow or a CI runner. */
+export function isRunningJob(pod: TrimmedPod): boolean {
+  const { labels = {} } = pod.metadata
+  const isOurs = labels[Label.managedBy] === OPERATOR_NAME || labels[Label.healthCheck] !== undefined
+  const { kind = 'Job' } = controllerOf(pod) ?? {}
+  const runsOnce = kind === 'Job' || (pod.spec?.restartPolicy ?? 'Always') !== 'Always'
+  return runsOnce && !isFinished(pod) && !isDeleting(pod) && !isMirror(pod) && !isOurs
+}
 
 type Rule = NonNullable<Job['spec']['podFailurePolicy']>['rules'][number]
 

@@ -1,9 +1,8 @@
 /** Reads the properties of a pod that drains and placement depend on. */
 
-import { isFinished, type TrimmedPod, type Volume } from '../../api/builtin/pod.ts'
-import { controllerOf, isDeleting } from '../../api/resource.ts'
+import type { TrimmedPod, Volume } from '../../api/builtin/pod.ts'
+import { controllerOf } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
-import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import { CORDON_TAINT, isTolerated } from '../placement/taints.ts'
 import { groupKeyOf, groupSetOf, isGroupWorker } from './pod-groups.ts'
@@ -127,12 +126,3 @@ export function podFilter(
 }
 
 export const DEFAULT_GRACE_SECONDS = 30
-
-/** Returns true if evicting the pod loses its work, as with a Job, a step of a workflow or a CI runner. */
-export function isRunningJob(pod: TrimmedPod): boolean {
-  const { labels = {} } = pod.metadata
-  const isOurs = labels[Label.managedBy] === OPERATOR_NAME || labels[Label.healthCheck] !== undefined
-  const { kind = 'Job' } = controllerOf(pod) ?? {}
-  const runsOnce = kind === 'Job' || (pod.spec?.restartPolicy ?? 'Always') !== 'Always'
-  return runsOnce && !isFinished(pod) && !isDeleting(pod) && !isMirror(pod) && !isOurs
-}

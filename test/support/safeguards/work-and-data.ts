@@ -6,7 +6,7 @@ import type { FakeApiServer } from '../../explore/clusters/api-server.ts'
 import { appOf, type Cell } from './cell.ts'
 import { COST_OF_BAD_CHANGE, deployment, type Hazard, statefulSet } from './hazard.ts'
 
-export const DRIVER = 'gpu.example.com'
+const DRIVER = 'gpu.example.com'
 const WEB = deployment('web', 2)
 
 export const backupJob = (spec: object = {}) =>
