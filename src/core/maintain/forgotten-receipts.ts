@@ -3,13 +3,8 @@
 import type { Node } from '../../api/builtin/node.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { History } from './history.ts'
-import { MAX_RECEIPTS, type Receipt, receiptFor, receiptsOf } from './receipts.ts'
+import { FORGOTTEN, mayHaveForgotten, type Receipt, receiptsOf } from './receipts.ts'
 import { isSameChange } from './record.ts'
-
-export const mayHaveForgotten = (node: Node, change: string): boolean =>
-  receiptsOf(node).length >= MAX_RECEIPTS && receiptFor(node, change) === undefined
-
-export const FORGOTTEN = `its receipt is forgotten, because a node keeps only ${MAX_RECEIPTS}`
 
 /** Returns each node's last command for the change, by the node's name. */
 function lastTurns({ runs }: History, change: string): Map<string, Receipt> {

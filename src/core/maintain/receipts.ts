@@ -29,7 +29,7 @@ export type Receipt = AnyTurn & {
   readonly recurs?: true
 }
 
-export const MAX_RECEIPTS = 20
+const MAX_RECEIPTS = 20
 
 const isReceipt = (value: Receipt | null): value is Receipt => typeof value?.change === 'string' && isTurn(value)
 
@@ -52,6 +52,11 @@ export const receiptsOf = memoize((node: Node): Receipt[] => {
 
 export const receiptFor = (node: Node, change: string): Receipt | undefined =>
   receiptsOf(node).find((one) => isSameChange(one.change, change))
+
+export const mayHaveForgotten = (node: Node, change: string): boolean =>
+  receiptsOf(node).length >= MAX_RECEIPTS && receiptFor(node, change) === undefined
+
+export const FORGOTTEN = `its receipt is forgotten, because a node keeps only ${MAX_RECEIPTS}`
 
 /** Returns the receipts that the node has after this turn. */
 export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { options }: RunRecord): Receipt[] {
