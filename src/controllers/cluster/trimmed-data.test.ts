@@ -27,6 +27,8 @@ test.each([
   ['files', '/srv/DB/0', true],
   ['storage', '/alertmanager', true],
   ['files', '/var/lib/etcd', true],
+  ['pgdata', '/pgdata', true],
+  ['datadir', '/zookeeper', true],
   ['metadata', '/etc/database', false],
   ['dbus', '/var/library', false],
   ['argocd-home', '/home/argocd', false],

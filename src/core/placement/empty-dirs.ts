@@ -11,7 +11,7 @@ import { hasEmptyDirOnDisk, isEmptyDirOnDisk, lastingClaimsOf, podFilter, podNam
 import type { SchedulingFacts } from './model.ts'
 
 /** Only whole words count, so that `metadata` and `/var/library` do not. */
-const SAYS_DATA = /(?<![a-z])(data|db|storage)(?![a-z])|\/var\/lib(\/|$)/i
+const SAYS_DATA = /(?<![a-z])((pg)?data(dir)?|db|storage)(?![a-z])|\/var\/lib(\/|$)/i
 
 /** Istio adds this scratch volume to every pod of its mesh, at `/var/lib/istio/data`. */
 const OF_SIDECAR = 'istio-data'

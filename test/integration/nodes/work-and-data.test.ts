@@ -77,6 +77,16 @@ describe('a retirement, and what has no pods now', () => {
       expect((await world.retire()).message).toContain(': CronJob default/nightly can run on no staying node')
     }))
 
+  test('is refused for a CronJob whose other nodes somebody has cordoned', () =>
+    inRetireWorld([], async (world) => {
+      await addNewPool(world)
+      const patch = { metadata: { labels: { batch: 'true' } } }
+      world.api.patch(NODES, { name: 'worker-1' }, patch)
+      world.api.patch(NODES, { name: 'new-1' }, { ...patch, spec: { unschedulable: true } })
+      addIdle(world, CRON_JOBS, 'nightly', { nodeSelector: { batch: 'true' } })
+      expect((await world.retire()).message).toContain(': CronJob default/nightly can run on no staying node')
+    }))
+
   test('is refused while the list of CronJobs fails', () =>
     inRetireWorld([WEB], async (world) => {
       await addNewPool(world)

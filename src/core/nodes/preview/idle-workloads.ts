@@ -55,10 +55,9 @@ const admits = (node: PlacementNode, spec: TrimmedPodSpec): boolean =>
 function strandedWorkloads(facts: RunFacts, scheduling: SchedulingFacts): IdleWorkload[] {
   const { chosen = [], staying = [] } = Object.groupBy(scheduling.nodes, ({ metadata, spec }) => {
     const member = facts.byName.get(metadata.name)
-    // A node outside of the run's groups stays, unless it is cordoned, as the nodes of an earlier retirement are.
-    if (member === undefined) return spec?.unschedulable ? 'neither' : 'staying'
-    if (isDue(member)) return 'chosen'
-    return isNotChosen(member) ? 'staying' : 'neither'
+    if (member !== undefined && isDue(member)) return 'chosen'
+    // A cordoned node takes no pod, whether an earlier retirement or a person has cordoned it.
+    return (member === undefined || isNotChosen(member)) && !spec?.unschedulable ? 'staying' : 'neither'
   })
   const [going, left] = [chosen.map(restartedNode), staying.map(restartedNode)]
   return idleWorkloads(scheduling).filter(
@@ -83,7 +82,7 @@ export function judgeIdleWorkloads(facts: RunFacts): { readonly refusal?: Proble
   )
   const namesOf = (all: readonly IdleWorkload[]): string[] => all.map(({ name }) => name)
   const title = 'the next pods of these workloads need a new node, because only the chosen nodes admit them'
-  const message = `${someOf(namesOf(refused), MAX_NAMED)} can run on no staying node, so the next pods would stay Pending: change the node selector, affinity or tolerations, or add a node that meets them, or accept that with --allow-no-room`
+  const message = `${someOf(namesOf(refused), MAX_NAMED)} can run on no staying node, so the next pods would stay Pending: change the node selector, affinity or tolerations, or add or uncordon a node that meets them, or accept that with --allow-no-room`
   return {
     ...(refused.length > 0 && { refusal: { reason: NodeReason.NoRoom, message } }),
     notes: listing(NodeReason.NoRoom, title, namesOf(excused), 'Warning'),
