@@ -81,6 +81,18 @@ test.each([
   expect(requests, stderr).toBeGreaterThan(0)
 })
 
+test('a script with the line endings of Windows is refused before any cluster is asked', async () => {
+  await using folder = await startCliBench({})
+  const script = join(folder.dir, 'patch.sh')
+  writeFileSync(script, '#!/bin/sh\r\ntrue\r\n', { mode: 0o700 })
+  const { code, stderr, requests } = await maintain(FILE.replace('./patch.sh', script))
+  expect([code, requests, stderr.replace(/\s+/g, ' ')]).toEqual([
+    2,
+    0,
+    expect.stringContaining('line endings of Windows'),
+  ])
+})
+
 test('the schema accepts that file, and refuses what Kobe refuses', () => {
   const schema = JSON.parse(readFileSync(join(ROOT, 'deploy/change.schema.json'), 'utf8'))
   const validate = new Ajv({ allowUnionTypes: true }).compile(schema)

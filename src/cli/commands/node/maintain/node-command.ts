@@ -20,6 +20,7 @@ import { usageError } from '../../../user-error.ts'
 import type { CommandCluster } from './command-cluster.ts'
 import type { LineReader } from './line-feed.ts'
 import { type OutputPipe, openOutputPipe } from './output-pipe.ts'
+import { hasBrokenShebang } from './scripts.ts'
 
 type NodeCommand = Call & { readonly cluster: CommandCluster }
 
@@ -32,12 +33,19 @@ const MAX_POLL_MS = 2_000
 const MAX_STORING_MS = 1_000
 
 /**
- * Throws if the command's program cannot be found, so that a typo is noticed before a node is drained. The check is
+ * Throws if the command's program cannot be found or started, so that a typo is noticed before a node is drained. The check is
  * skipped on Windows, which has other lookup rules, and if the program's name has a placeholder.
  */
 export function requireProgram([program]: readonly string[], cwd: string): void {
   if (program === undefined || process.platform === 'win32') return
-  if (/^\S*\{(node|address|machine|context)\}/.test(program) || findProgram(program, cwd)) return
+  if (/^\S*\{(node|address|machine|context)\}/.test(program)) return
+  const path = findProgram(program, cwd)
+  if (path !== undefined && hasBrokenShebang(path))
+    throw usageError(
+      `${shownPath(program, cwd)} has the line endings of Windows, so it cannot be started`,
+      'save it with LF line endings, for example with dos2unix',
+    )
+  if (path !== undefined) return
   throw usageError(
     `${shownPath(program, cwd)} was not found, or is not executable`,
     "check its name and permissions; no shell is used, so pipes and the like need `sh -c '...'`",

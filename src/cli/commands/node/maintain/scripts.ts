@@ -50,16 +50,23 @@ function filesRunBy({ withValue, inline = [], takesSeveral }: Interpreter, args:
   return first?.kind === 'positional' ? [first.value] : []
 }
 
-/** Returns the text without a byte order mark and with plain line endings, or undefined if there is no such text file. */
-function textOf(path: string): string | undefined {
+/** Returns the text without a byte order mark, or undefined if there is no such text file. */
+function textAsSaved(path: string): string | undefined {
   try {
     if (!statSync(path).isFile()) return undefined
     const { text } = decodeText(readBoundedFile(path))
-    return text.includes('\0') ? undefined : text.replaceAll('\r\n', '\n')
+    return text.includes('\0') ? undefined : text
   } catch (error) {
     if (codeOf(error) === undefined) throw error
     return undefined
   }
+}
+
+const textOf = (path: string): string | undefined => textAsSaved(path)?.replaceAll('\r\n', '\n')
+
+/** Returns true if the program is a script whose first line ends as on Windows, so that no system finds its interpreter. */
+export function hasBrokenShebang(path: string): boolean {
+  return /^#![^\n]*\r\n/.test(textAsSaved(path) ?? '')
 }
 
 /** Returns what changes whenever the file may have. */
