@@ -90,6 +90,8 @@ export async function askOnlyIf(
   const answers = await askEach(session, { command: onlyIf, tolerated }, nodes, givesNoAnswer)
   const refusals = answers.filter(({ isRefusal }) => isRefusal)
   const skip = toSkip(nodes, refusals)
+  // A check that has answered for no node is broken, and skipping them all would succeed without any patch.
+  const isBroken = refusals.length === answers.length
   if (refusals.length > (skip === undefined ? 0 : tolerated))
     throw quotingRefusal(
       'the run is refused, because --only-if gave no answer',
@@ -97,7 +99,7 @@ export async function askOnlyIf(
       [HOW_TO_ANSWER, refusals.some(({ outcome }) => outcome === 1) ? SILENCE_SSH : [], 'nothing was changed']
         .flat()
         .join('; '),
-      skip,
+      isBroken ? undefined : skip,
     )
   return {
     unneeded: answers
@@ -133,6 +135,6 @@ export async function requirePlaysFor(session: AskingSession, nodes: readonly No
       'the run is refused, because `ansible-playbook --list-hosts` does not show that a play reaches every node',
       missed.map(describeAnswer).join('; '),
       `check the inventory (-i) and the \`hosts\` of the plays, or add --skip-host-check if the playbook adds its hosts as it runs; nothing was changed`,
-      skip,
+      missed.length === answers.length ? undefined : skip,
     )
 }

@@ -92,8 +92,10 @@ export function nodesInTheWay(
     ...failedTurns(record).map(({ node }) => node),
     ...leftOut.map(({ name }) => name),
   ])
-  return nodes
+  const inTheWay = nodes
     .filter((node) => !isControlNode(node) && (names.has(node.metadata.name) || !hasReadyCondition(node)))
     .map(({ metadata }) => metadata.name)
     .filter((name) => !isSkipped(record, name))
+  // A line that skips every node would succeed without having changed any.
+  return record.nodes?.every((name) => inTheWay.includes(name) || isSkipped(record, name)) ? [] : inTheWay
 }
