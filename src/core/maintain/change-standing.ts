@@ -7,9 +7,18 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
+import { coversScripts, wordsOfDigest } from './command-digest.ts'
 import { lastTurnOf } from './last-turn.ts'
 import { isSuspectOfRun } from './node-changes.ts'
-import { FORGOTTEN, hasHadChange, mayHaveForgotten, type Receipt, type Standing, standingOf } from './receipts.ts'
+import {
+  FORGOTTEN,
+  hasHadChange,
+  mayHaveForgotten,
+  type Receipt,
+  receiptFor,
+  type Standing,
+  standingOf,
+} from './receipts.ts'
 import { changeOf, type RunOptions, type RunRecord, wayOfRun } from './record.ts'
 import { isInSelection } from './retired-nodes.ts'
 
@@ -26,6 +35,7 @@ export interface NodeStanding {
 
 interface Question {
   readonly change: string
+  readonly selection: RunRecord['selection']
   /** Only a success after this time counts. */
   readonly since: number | undefined
   /** The account of the change's unfinished run, which is newer than the receipts. */
@@ -38,7 +48,7 @@ function whyLacking(
   open: NodeAccount | undefined,
   isFull: boolean,
 ): Pick<NodeStanding, 'outcome' | 'why'> {
-  if (open !== undefined && open.outcome !== 'Pending') return omitUndefined({ outcome: open.outcome, why: open.why })
+  if (open !== undefined) return omitUndefined({ outcome: open.outcome, why: open.why })
   if (receipt !== undefined && receipt.outcome !== 'Succeeded' && receipt.outcome !== 'Assumed')
     return omitUndefined({ outcome: receipt.outcome, why: receipt.cause })
   if (isFull) return { outcome: 'Pending', why: `it has had no turn that the history shows, or ${FORGOTTEN}` }
@@ -94,7 +104,28 @@ export function lackingControlNodes(record: RunRecord, nodes: readonly Node[], n
 export const describeControlNodes = (names: readonly string[]): string =>
   `${plural(names.length, 'control node lacks', 'control nodes lack')} the change without --group control: ${someOf(names)}`
 
+/**
+ * Returns the nodes that have had a change which is applied once, but with another script than the same command line has had
+ * since. Other words make no node outdated, because control nodes or zones may need a line of their own.
+ */
+function withFormerScript(nodes: readonly Node[], change: string): NodeAccount[] {
+  const turns = nodes.flatMap((node) => {
+    const { digest = '', time = '', recurs } = receiptFor(node, change) ?? {}
+    return !recurs && coversScripts(digest) ? { node: node.metadata.name, digest, time } : []
+  })
+  const latest = new Map(
+    turns.toSorted((a, b) => a.time.localeCompare(b.time)).map(({ digest }) => [wordsOfDigest(digest), digest]),
+  )
+  return turns
+    .filter(({ digest }) => latest.get(wordsOfDigest(digest)) !== digest)
+    .map(({ node }) => ({ node, outcome: 'Outdated', why: 'it has had an earlier script' }))
+}
+
+/** `nodes` are all nodes of the cluster, because one that is not selected may have had a newer script. */
 export function standingsOf(nodes: readonly Node[], question: Question): NodeStanding[] {
-  const left = new Map(question.unfinished.flatMap((one) => (one.isLeft ? [[one.node, one] as const] : [])))
-  return nodes.map((node) => standingIn(node, left.get(node.metadata.name), question))
+  const unfinished = question.unfinished.filter(({ isLeft, outcome }) => isLeft && outcome !== 'Pending')
+  const left = new Map([...withFormerScript(nodes, question.change), ...unfinished].map((one) => [one.node, one]))
+  return nodes
+    .filter((node) => isInSelection(question.selection, node))
+    .map((node) => standingIn(node, left.get(node.metadata.name), question))
 }

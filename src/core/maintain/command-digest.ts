@@ -18,10 +18,12 @@ export const joinDigest = (ofWords: string, ofScripts: string | undefined): stri
 
 export const coversScripts = (digest: string | undefined): boolean => digest?.includes(SEPARATOR) === true
 
+export const wordsOfDigest = (digest: string): string => digest.split(SEPARATOR, 1).join()
+
 /** A digest without a part for scripts stands for any script, so that an upgrade of Kobe makes no node due. */
 export function isSameCommand(a: string | undefined, b: string | undefined): boolean {
   if (a === undefined || b === undefined || coversScripts(a) === coversScripts(b)) return a === b
-  return a.split(SEPARATOR)[0] === b.split(SEPARATOR)[0]
+  return wordsOfDigest(a) === wordsOfDigest(b)
 }
 
 export const describeScripts = ({ files }: Scripts): string =>

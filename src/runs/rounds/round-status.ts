@@ -17,7 +17,6 @@ import { isSameCommand } from '../../core/maintain/command-digest.ts'
 import { isOfChange } from '../../core/maintain/going-ahead.ts'
 import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
 import { changeOf } from '../../core/maintain/record.ts'
-import { isInSelection } from '../../core/maintain/retired-nodes.ts'
 import { bakedAt, type Wave } from '../../core/maintain/rounds/plan-round.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
 import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
@@ -68,15 +67,13 @@ async function sight(
   const record = [stored?.record, stored?.waiting?.record].find((one) => isOfChange(request, one))
   const isAlive = record === stored?.record && reading.live !== undefined
   const olderThanMs = parseDuration(request.options.olderThan)
-  const nodes = standingsOf(
-    all.filter((node) => isInSelection(ownSelectors(request.selection, request.options), node)),
-    {
-      change: changeOf(request.options),
-      since: olderThanMs && now - olderThanMs,
-      unfinished: record ? accountOf(record, { nodes: all, now, isAlive }).nodes : [],
-      now,
-    },
-  )
+  const nodes = standingsOf(all, {
+    selection: ownSelectors(request.selection, request.options),
+    change: changeOf(request.options),
+    since: olderThanMs && now - olderThanMs,
+    unfinished: record ? accountOf(record, { nodes: all, now, isAlive }).nodes : [],
+    now,
+  })
   const lacking = nodes.filter(({ isControlNode, state }) => isControlNode && state !== 'Done')
   return {
     context,

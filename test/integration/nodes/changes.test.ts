@@ -268,7 +268,7 @@ test('a node whose receipt was dropped for room is not patched again, unless its
     })
     await cell.clock.advance(60_000)
     const { change } = FIX.options
-    const question = { change, since: undefined, unfinished: [], now: cell.clock.now() }
+    const question = { change, selection: {}, since: undefined, unfinished: [], now: cell.clock.now() }
     const standings = standingsOf(await listNodesFor(world.api.client(), change), question)
     expect(standings.flatMap(({ name, state }) => (state === 'Done' ? [] : name))).toEqual(['worker-2'])
     for (const { why } of standings) expect(why).toContain('its receipt is forgotten')

@@ -1,6 +1,8 @@
 /** The content of a script is part of its command, in one cluster and in a round. */
 
 import { expect, test } from 'vitest'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { standingsOf } from '../../../src/core/maintain/change-standing.ts'
 import { inNights } from '../../support/harness/nights-world.ts'
 import { inFleet, runRound, type VirtualRound, waveOf } from '../../support/harness/virtual-round.ts'
 import { abortVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
@@ -29,6 +31,15 @@ test('a node on which a retry has failed still lacks the change after an abort a
     cell.patchNode('worker-1', { spec: { unschedulable: null } })
     failing.clear()
     expect((await run({ options })).ran).toEqual(['worker-1'])
+  }))
+
+test('the nodes that have had only the former script lack the change', () =>
+  inNights(async ({ world, run }) => {
+    await run({ options })
+    await run({ options, content: 'corrected', retriesChanged: true, selector: { names: ['worker-1'] } })
+    const question = { change: 'CVE-1', selection: { selector: { names: ALL.slice(1, 3) } }, since: undefined }
+    const standings = standingsOf(world.api.all(NODES), { ...question, unfinished: [], now: world.clock.now() })
+    expect(standings.map(({ state, outcome }) => `${state} ${outcome}`)).toEqual(Array(2).fill('Overdue Outdated'))
   }))
 
 test('no node begins once the script is edited, and the same line gives every node the new one', () =>

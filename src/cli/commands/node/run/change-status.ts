@@ -6,7 +6,7 @@ import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { accountOf } from '../../../../core/maintain/account.ts'
 import { type NodeStanding, ownSelectors, standingsOf } from '../../../../core/maintain/change-standing.ts'
-import { changeOf, isSameChange } from '../../../../core/maintain/record.ts'
+import { changeOf, isSameChange, type RunRecord } from '../../../../core/maintain/record.ts'
 import { isInSelection } from '../../../../core/maintain/retired-nodes.ts'
 import { listNodesFor } from '../../../../runs/history-store.ts'
 import { observePresence } from '../../../../runs/run-lock.ts'
@@ -18,8 +18,7 @@ import { EXIT, UserError, usageError } from '../../../user-error.ts'
 import { inCluster } from './steer-run.ts'
 
 /** Throws if a selector matches nothing, because an alert on overdue nodes would then never fire. */
-function selectedNodes(input: CommandInput, all: readonly Node[]): Node[] {
-  const selection = ownSelectors(scopeOf(input), {})
+function requireSelected(selection: RunRecord['selection'], all: readonly Node[]): void {
   const nodes = all.filter((node) => isInSelection(selection, node))
   const missing = selection.selector?.names?.find((name) => !nodes.some(({ metadata }) => metadata.name === name))
   if (nodes.length === 0 || missing !== undefined)
@@ -27,7 +26,6 @@ function selectedNodes(input: CommandInput, all: readonly Node[]): Node[] {
       `${missing ?? 'no node'} is ${missing ? 'not ' : ''}selected`,
       'correct --node, --zone, --label or --group',
     )
-  return nodes.sort((a, b) => compareNaturally(a.metadata.name, b.metadata.name))
 }
 
 /** Returns how the selected nodes of a cluster stand with the change. */
@@ -39,7 +37,8 @@ async function readStandings(
 ): Promise<NodeStanding[]> {
   const olderThanMs = durationOption(input, 'olderThan')
   const all = await listNodesFor(cluster.client, change, (text) => output.note(`kobe: ${text}`))
-  const selected = selectedNodes(input, all)
+  const selection = ownSelectors(scopeOf(input), {})
+  requireSelected(selection, all)
   const stored = await readRun(cluster.client, all)
   const now = cluster.clock.now()
   const record = [stored?.record, stored?.waiting?.record].find(
@@ -50,7 +49,9 @@ async function readStandings(
     record === stored?.record &&
     (await observePresence(cluster.client, { ...cluster, signal })).live !== undefined
   const unfinished = record ? accountOf(record, { nodes: all, now, isAlive: isAlive === true }).nodes : []
-  return standingsOf(selected, { change, since: olderThanMs && now - olderThanMs, unfinished, now })
+  return standingsOf(all, { change, selection, since: olderThanMs && now - olderThanMs, unfinished, now }).sort(
+    (a, b) => compareNaturally(a.name, b.name),
+  )
 }
 
 export const CHOOSE_GROUP =
