@@ -114,6 +114,14 @@ function refuseOtherSelectors({ request }: Session, record: RunRecord | undefine
     throw invalid('the unfinished run has other selectors', 'finish that run first, or give it up with --abort alone')
 }
 
+async function leaveAccount(session: Session, client: KubeClient, record: RunRecord, now: number): Promise<void> {
+  const nodes = await listNodes(client)
+  const account = accountOf(record, { nodes, now })
+  await leaveReceipts(client, planReceipts(record, account.nodes, nodes, now))
+  if (!session.request.keepsVerdict)
+    await keepHistory(session, withPart(record, await newPart(session)), account, 'Aborted')
+}
+
 /** A run that waits for another change has released its nodes already, and their marks are now those of that change. */
 async function removeRun(
   session: Session,
@@ -123,13 +131,7 @@ async function removeRun(
 ): Promise<void> {
   const now = session.cluster.clock.now()
   if (record && broken) await suspectNodes(client, record, broken, now)
-  if (record !== undefined) {
-    const nodes = await listNodes(client)
-    const account = accountOf(record, { nodes, now })
-    await leaveReceipts(client, planReceipts(record, account.nodes, nodes, now))
-    const ended = withPart(record, await newPart(session))
-    await keepHistory(session, ended, account, 'Aborted')
-  }
+  if (record !== undefined) await leaveAccount(session, client, record, now)
   if (!stored?.isWaiting) {
     const unreleased = await releaseNodes(client, await listNodes(client), { record, isFinal: true, givesBack, now })
     if (unreleased.length > 0) throw unreleasedError(session, unreleased)

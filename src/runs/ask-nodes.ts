@@ -17,7 +17,7 @@ import { mapConcurrently } from '../kube/map-concurrently.ts'
 import type { Captured } from './caller.ts'
 import type { Answers } from './choose-nodes.ts'
 import type { RunStore } from './run-store.ts'
-import type { Session } from './session.ts'
+import { roundStartOf, type Session } from './session.ts'
 
 type AskingSession = Session & { readonly store: RunStore }
 
@@ -42,7 +42,12 @@ async function askEach(
   nodes: readonly Node[],
   refuses: (captured: Captured, values: CommandValues) => boolean,
 ): Promise<Answer[]> {
-  const task = { command, timeoutMs: askTimeoutMs(store.record.options), signal: caller.cancel }
+  const task = {
+    command,
+    timeoutMs: askTimeoutMs(store.record.options),
+    signal: caller.cancel,
+    roundStart: roundStartOf(request),
+  }
   let refusals = 0
   const all = nodes.map((node) => valuesOf(node, request.verb === 'retire'))
   const answers = await mapConcurrently(all, AT_A_TIME, async (values): Promise<Answer[]> => {

@@ -3,7 +3,7 @@
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../api/v1alpha1/node-operation.ts'
 import type { Account } from '../core/maintain/account.ts'
-import type { RunError } from '../core/maintain/maintain-request.ts'
+import type { Halt, RunError } from '../core/maintain/maintain-request.ts'
 import type { NodeChanges } from '../core/maintain/node-changes.ts'
 import type { CommandOutcome, RunRecord } from '../core/maintain/record.ts'
 import type { CommandValues, Surroundings } from '../core/maintain/targets.ts'
@@ -37,6 +37,8 @@ export interface Call {
   readonly command: readonly string[]
   /** The node's values for placeholders such as `{node}`. Undefined for a command that is about the whole cluster. */
   readonly values: CommandValues | undefined
+  /** The value of `{round-start}`, if the run is part of a round. */
+  readonly roundStart?: string | undefined
   readonly timeoutMs: number
   /** The signal that kills the command when it is aborted. */
   readonly signal: AbortSignal
@@ -109,6 +111,8 @@ export interface Caller {
   readonly hold?: () => string | undefined
   /** Returns a script of the command that has changed since the request was made. No node gets the command from then on. */
   readonly editedScript?: (() => string | undefined) | undefined
+  /** Returns why its round lets the command begin on no further node, even on one that is drained already. */
+  readonly halt?: () => Halt | undefined
   /** Returns the time of `--until` by the cluster's clock, which is known only after the first response. */
   until(): number | undefined
   surroundings(): Promise<Surroundings>

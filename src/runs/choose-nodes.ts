@@ -34,8 +34,8 @@ interface Choosing {
   readonly renew: (() => Pick<RunRecord, 'id' | 'startedAt' | 'options'>) | undefined
   /** Set if the run chooses its nodes again whatever it has left, as at the start of a round. */
   readonly mustRenew: boolean
-  /** Set if the nodes that have had the change get it again, because the user has edited a file that Kobe cannot see. */
-  readonly repeatsAll: boolean
+  /** Returns true if the node gets the command even if it has had the change. */
+  readonly repeats: (name: string) => boolean
   readonly signal: AbortSignal
 }
 
@@ -103,13 +103,15 @@ function nodeToRepeat(record: RunRecord, plan: RolloutPlan, due: readonly string
 }
 
 /** Chooses those nodes of the plan that need work. A suspect node, or one with an unfinished command, stays chosen and is not asked. */
-async function narrow({ runner, store, nodes, ask, signal, repeatsAll }: Choosing, plan: RolloutPlan): Promise<Choice> {
+async function narrow({ runner, store, nodes, ask, signal, repeats }: Choosing, plan: RolloutPlan): Promise<Choice> {
   const { record } = store
   if (plan.refused !== undefined) return { plan, skipped: [] }
   const byName = nodesByName(nodes)
   const now = runner.clock.now()
   const recent = new Set(
-    nodes.filter((node) => !repeatsAll && hasHadChange(record, node, now)).map(({ metadata }) => metadata.name),
+    nodes
+      .filter((node) => !repeats(node.metadata.name) && hasHadChange(record, node, now))
+      .map(({ metadata }) => metadata.name),
   )
   const selected = [...new Set([...nodesOfPlan(plan).filter((name) => !recent.has(name)), ...record.commands.keys()])]
   const isExcluded = ({ metadata: { name, annotations } }: Node): boolean =>

@@ -5,7 +5,7 @@ import { hasReadyCondition } from '../api/node-facts.ts'
 import { accountOf } from '../core/maintain/account.ts'
 import { outdatedNodes } from '../core/maintain/changed-command.ts'
 import { completePlan } from '../core/maintain/complete-plan.ts'
-import { editedError, refusal } from '../core/maintain/maintain-request.ts'
+import { refusal } from '../core/maintain/maintain-request.ts'
 import { plannedNodes } from '../core/maintain/next-night.ts'
 import { nodesByName } from '../core/maintain/node-changes.ts'
 import { refuseUnfinished } from '../core/maintain/prepare.ts'
@@ -15,14 +15,14 @@ import { keepHistory } from './history-store.ts'
 import { hasTraces, listNodes, releaseNodes, reopenNodes, takeOverCordons } from './node-marks.ts'
 import { markBegun } from './rounds/mark-store.ts'
 import { type Found, readRun } from './run-store.ts'
-import { refuseFrozen, type Session, takeLock, unreleasedError, withRetries } from './session.ts'
+import { haltOf, refuseFrozen, type Session, takeLock, unreleasedError, withRetries } from './session.ts'
 
 export function requireAccepted({ refused }: RolloutPlan): void {
   if (refused !== undefined)
     throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
 }
 
-type Claiming = Session & Found & Pick<Run, 'store' | 'checks'>
+type Claiming = Session & Found & Pick<Run, 'store' | 'checks' | 'runner'>
 
 /** The per-node checks are tried on a Ready node. They may start a pod, so this happens only after the user has confirmed. */
 async function requireFreshStart(session: Claiming, plan: RolloutPlan, nodes: readonly Node[]): Promise<void> {
@@ -61,8 +61,8 @@ export async function claim(session: Claiming, plan: RolloutPlan, nodes: readonl
   const observed = { nodes: fresh, traced: fresh.filter(hasTraces), now: cluster.clock.now() }
   requireAccepted(completePlan({ plan, request, record: store.record, overtaken, ...observed }))
   caller.cancel.throwIfAborted()
-  const script = caller.editedScript?.()
-  if (script !== undefined) throw editedError(script, 'repeat your command line')
+  const halt = haltOf(session)
+  if (halt !== undefined && !halt.spares?.length) throw halt.error
   refuseFrozen(session.lock.requests)
   await markBegun(session)
   await settleFormerRun(session, fresh)

@@ -19,15 +19,16 @@ import { cordonedNodes } from './cordoned-nodes.ts'
 import type { Ended, Run } from './follow-run.ts'
 import { listNodesFor } from './history-store.ts'
 import { leaveReceipts, listNodes, releaseNodes } from './node-marks.ts'
+import { haltOf } from './session.ts'
 
 /**
- * Returns true if the run stopped at the time of `--until`, or for an edited script, and left nodes for a resume. The result lists at most
+ * Returns true if the run stopped at the time of `--until`, or because it was halted, and left nodes for a resume. The result lists at most
  * `MAX_LISTED` left-out nodes. If that list is full, one of the unlisted nodes is assumed to wait for a resume.
  */
 export function isPostponed({ until, caller, cluster: { clock } }: Run, ended: Ended | undefined): boolean {
   const { leftOut = [] } = ended?.result ?? {}
   const mayHaveOne = leftOut.length === MAX_LISTED || leftOut.some(({ reason }) => reason === NodeReason.WindowClosed)
-  const isHalted = (until !== undefined && clock.now() >= until) || caller.editedScript?.() !== undefined
+  const isHalted = (until !== undefined && clock.now() >= until) || haltOf({ caller }) !== undefined
   return ended?.phase === 'Succeeded' && isHalted && mayHaveOne
 }
 

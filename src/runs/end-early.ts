@@ -14,6 +14,7 @@ import { verdictOf } from '../core/maintain/verdict.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { Choice } from './choose-nodes.ts'
 import { cordonedNodes, describeCordoned } from './cordoned-nodes.ts'
+import type { Run } from './follow-run.ts'
 import { keepVerdict, listNodesFor } from './history-store.ts'
 import { leftOutError } from './left-out.ts'
 import { leaveReceipts } from './node-marks.ts'
@@ -53,7 +54,7 @@ export async function endRefused(session: Session, error: RunError): Promise<voi
 
 /** A night without a due node leaves no trace, because a year of them would crowd the history. */
 export async function endWithoutOperation(
-  session: Session,
+  session: Session & Pick<Run, 'runner'>,
   record: RunRecord,
   { plan, skipped }: Choice,
   nodes: readonly Node[],

@@ -7,7 +7,7 @@ import { plural } from '../base/plural.ts'
 import { someOf } from '../base/some-of.ts'
 import { leftNodes } from '../core/maintain/account.ts'
 import { describeOutcome, hasSucceeded, mayStillRun } from '../core/maintain/command-stage.ts'
-import { editedError, RunError } from '../core/maintain/maintain-request.ts'
+import { RunError } from '../core/maintain/maintain-request.ts'
 import { nodesDownAgain } from '../core/maintain/node-changes.ts'
 import { withLastPart } from '../core/maintain/parts.ts'
 import { isRepeatable } from '../core/maintain/prepare.ts'
@@ -24,7 +24,7 @@ import type { Ended, Run } from './follow-run.ts'
 import { keepVerdict } from './history-store.ts'
 import { leftOutError, nodesInTheWay } from './left-out.ts'
 import { markRun } from './rounds/mark-store.ts'
-import { unreleasedError, withRetries } from './session.ts'
+import { haltOf, unreleasedError, withRetries } from './session.ts'
 
 function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, notBack }: CleanedUp): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
@@ -160,8 +160,8 @@ function failure(run: Run, cleaned: CleanedUp, ended: Ended, why: string | undef
 
 /** Failed nodes go last, so a night may end before their turn. It must not pass for a sound one. */
 function postponement(run: Run, cleaned: CleanedUp): RunError {
-  const script = run.caller.editedScript?.()
-  if (script !== undefined) return editedError(script, howToGoOn(run, cleaned))
+  const halt = haltOf(run, howToGoOn(run, cleaned))
+  if (halt !== undefined) return halt.error
   const end = run.endsWithWindow ? 'the window has closed' : 'the time of --until has passed'
   const left = leftNodes(cleaned.account)
   const failed = left.filter(hasGoneWrong)

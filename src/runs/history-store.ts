@@ -73,20 +73,32 @@ export async function listNodesFor(client: KubeClient, change: string, warn?: (t
   return history ? withRecalledReceipts(nodes, history, change) : nodes
 }
 
-/** @internal */
-export async function addToHistory(client: KubeClient, entry: HistoryEntry, attempts = MAX_ATTEMPTS): Promise<void> {
+/**
+ * Writes what `next` returns, unless that is undefined.
+ * @throws KubeError if a request keeps failing, and RunError if the history is damaged
+ */
+export async function updateHistory(
+  client: KubeClient,
+  next: (history: History | undefined) => History | undefined,
+  attempts = MAX_ATTEMPTS,
+): Promise<void> {
   try {
     const object = await getIfPresent(client, CONFIG_MAPS, HISTORY_OBJECT)
-    const binaryData = packHistory(withEntry(object && unpack(object), entry))
+    const history = next(object && unpack(object))
+    if (history === undefined) return
     await client[object ? 'replace' : 'create'](CONFIG_MAPS, {
       metadata: object?.metadata ?? HISTORY_OBJECT,
-      binaryData,
+      binaryData: packHistory(history),
     })
   } catch (error) {
     if (attempts <= 1 || !isKubeError(error) || isKubeError(error, 'Forbidden')) throw error
-    await addToHistory(client, entry, attempts - 1)
+    await updateHistory(client, next, attempts - 1)
   }
 }
+
+/** @internal */
+export const addToHistory = (client: KubeClient, entry: HistoryEntry): Promise<void> =>
+  updateHistory(client, (history) => withEntry(history, entry))
 
 /** Adds the run to the history, or else returns why not. That is only a warning, because the roles of an earlier release lack the right. */
 export async function keepHistory(

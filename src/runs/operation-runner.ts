@@ -1,5 +1,6 @@
 /** Runs the operator's NodeOperation controller for one run of `kobe node maintain` or `kobe node retire`. */
 
+import type { TrimmedPod } from '../api/builtin/pod.ts'
 import { hasReadyCondition } from '../api/node-facts.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
@@ -158,6 +159,10 @@ export class OperationRunner {
   hasRebooted(name: string): boolean {
     const node = this.#session?.nodes.get(undefined, name)
     return node !== undefined && hasRebooted(this.#options.store.record, node)
+  }
+
+  async pods(): Promise<readonly TrimmedPod[]> {
+    return (await this.#deps.sessions.of(this.cluster)).pods.list()
   }
 
   async timeline(): Promise<Timeline | undefined> {

@@ -48,7 +48,7 @@ import { RunChecks } from './run-checks.ts'
 import { RunLock } from './run-lock.ts'
 import type { FailedReceiver } from './run-notifier.ts'
 import { type Found, RunStore } from './run-store.ts'
-import { endOfWork, type Session } from './session.ts'
+import { endOfWork, haltOf, roundStartOf, type Session } from './session.ts'
 
 /** What has become of a request. It has neither `abort` nor `ending` if no node was touched. */
 export interface Outcome {
@@ -120,8 +120,11 @@ async function startRunner(
 ): Promise<OperationRunner> {
   const { request, cluster, caller, store, lock } = run
   const timeoutMs = parseDuration(store.record.options.commandTimeout) ?? 0
-  const call = { command: request.command, timeoutMs, signal: caller.kill }
-  const isHalted = (): boolean => caller.editedScript?.() !== undefined
+  const call = { command: request.command, timeoutMs, signal: caller.kill, roundStart: roundStartOf(request) }
+  const mayStillBegin = (): readonly string[] | undefined => {
+    const halt = haltOf(run)
+    return halt && (halt.spares ?? [])
+  }
   const runner = await OperationRunner.start({
     ...run,
     ...cluster,
@@ -131,10 +134,10 @@ async function startRunner(
     startHost: caller.virtual?.startHost,
     leftOut: untouchableNodes(nodes, await caller.surroundings()),
     retried: request.retry,
-    isHalted,
-    // The script may also be edited between the planner's decision and the start of the command.
+    mayStillBegin,
+    // The run may also be halted between the planner's decision and the start of the command.
     run: async (node, storeOutcome) =>
-      isHalted()
+      mayStillBegin()?.includes(node.metadata.name) === false
         ? 'NotStarted'
         : await caller.runCommand({ ...call, storeOutcome, values: valuesOf(node, request.verb === 'retire') }),
   })
@@ -173,8 +176,9 @@ async function planAndRun(session: Session, found: Found): Promise<Outcome> {
     if (request.isDryRun) return { refusesPlan: plan.refused !== undefined }
     requireAccepted(plan)
     store.record = withBlockedNodes(withPart(store.record, await newPart(session)), plan)
-    if (hasNothingToStart(request, plan)) return await endWithoutOperation(session, store.record, chosen, nodes)
-    await claim({ ...session, ...found, store, checks }, plan, nodes)
+    if (hasNothingToStart(request, plan))
+      return await endWithoutOperation({ ...session, runner }, store.record, chosen, nodes)
+    await claim({ ...session, ...found, store, checks, runner }, plan, nodes)
     const finishedBefore = new Set(store.record.nodes?.filter((name) => isFinished(store.record.commands.get(name))))
     const run = {
       ...session,
@@ -216,7 +220,7 @@ async function makePlan(run: Session & Found & Pick<Run, 'runner' | 'store'>, no
     store,
     nodes: await withRecordedDevices(run.cluster.client, store.record, nodes),
     ask: onlyIf && ((asked) => askOnlyIf(run, onlyIf, asked)),
-    repeatsAll: request.retriesChanged && request.mode === 'start',
+    repeats: (name) => (request.retriesChanged && request.mode === 'start') || !!inRound?.repeats?.includes(name),
     mustRenew: inRound?.choosesNodes === true,
     renew:
       isNextNight && inRound?.choosesNodes !== false

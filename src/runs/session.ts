@@ -3,8 +3,9 @@
 import { remedyFor } from '../api/causes.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../base/some-of.ts'
-import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
+import { editedError, type Halt, type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { describeRequest, type RunRequests } from '../core/maintain/requests.ts'
+import { asSnapshot } from '../core/maintain/rounds/round.ts'
 import { describeOpening, SEARCH_MS } from '../core/nodes/schedule/windows.ts'
 import { occurrences, union } from '../core/weekly/occurrences.ts'
 import { isKubeError } from '../kube/errors.ts'
@@ -105,3 +106,11 @@ export const unreleasedError = ({ request }: Session, nodes: readonly Unreleased
       fix: `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`kobe node ${request.verb} ${request.verb === 'retire' && request.mode !== 'abort' ? '--resume' : '--abort'}\``,
     },
   )
+
+export function haltOf({ caller }: Pick<Session, 'caller'>, fix?: string): Halt | undefined {
+  const script = caller.editedScript?.()
+  return script === undefined ? caller.halt?.() : { error: editedError(script, fix) }
+}
+
+export const roundStartOf = ({ inRound }: MaintainRequest): string | undefined =>
+  inRound && asSnapshot(inRound.round.roundStart)

@@ -1,7 +1,7 @@
 /** Takes a change through several generated clusters on one virtual clock, in the worker thread that this file is started as. */
 
 import { parentPort, workerData } from 'node:worker_threads'
-import type { Wave } from '../../../src/core/maintain/rounds/plan-round.ts'
+import type { Wave } from '../../../src/core/maintain/rounds/round.ts'
 import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import { hasEnded, startRound } from '../../../test/support/harness/virtual-round.ts'
 import { type Fleet, type FleetOptions, startFleet } from './fleet.ts'

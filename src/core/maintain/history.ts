@@ -8,6 +8,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Account, doneNodes } from './account.ts'
 import { receiptsOf } from './receipts.ts'
 import { changeOf, isProven, type RunRecord, verbOf } from './record.ts'
+import type { DecisionEntry } from './rounds/decisions.ts'
 import type { Verdict } from './verdict.ts'
 
 export interface HistoryEntry {
@@ -15,6 +16,9 @@ export interface HistoryEntry {
   readonly command: 'maintain' | 'retire'
   /** It is absent for a retirement. */
   readonly change?: string
+  /** The round that the run belongs to, and when that began with its command. */
+  readonly round?: number
+  readonly roundStart?: string
   readonly reason?: string
   readonly users: readonly string[]
   readonly startedAt: string
@@ -37,6 +41,8 @@ export interface History {
   readonly completeSince: string
   /** The entries, in the order of their ends. */
   readonly runs: readonly HistoryEntry[]
+  /** The rejections and approvals of files with waves, the oldest first. */
+  readonly decisions?: readonly DecisionEntry[]
 }
 
 const MAX_CAUSE = 200
@@ -55,6 +61,8 @@ export function historyEntryOf(
     run: id,
     command: verbOf(record),
     change: options.retirement ? undefined : changeOf(options),
+    round: options.round,
+    roundStart: options.roundStart,
     reason: options.reason,
     users: [...new Set(parts.map(({ user }) => user))],
     startedAt,
@@ -82,13 +90,27 @@ export function withEntry(history: History | undefined, entry: HistoryEntry): Hi
   const all = (field: 'users' | 'overrides'): string[] => [...new Set([...(former?.[field] ?? []), ...entry[field]])]
   const earlier = former ? earlierParts(former) : []
   const merged = { ...entry, users: all('users'), overrides: all('overrides'), ...(earlier.length > 0 && { earlier }) }
-  return { completeSince, runs: [...runs.filter((one) => one !== former), merged] }
+  return { ...history, completeSince, runs: [...runs.filter((one) => one !== former), merged] }
+}
+
+const MAX_DECISIONS = 1_000
+
+/** Returns the history with those of the entries that it lacks, or undefined if it has them all. */
+export function withDecisions(
+  history: History | undefined,
+  entries: readonly DecisionEntry[],
+  now: number,
+): History | undefined {
+  const { completeSince = formatTimestamp(now), runs = [], decisions = [] } = history ?? {}
+  const added = entries.filter(({ id, change }) => !decisions.some((one) => one.id === id && one.change === change))
+  const all = [...decisions, ...added].sort((a, b) => a.time.localeCompare(b.time))
+  return added.length === 0 ? undefined : { completeSince, runs, decisions: all.slice(-MAX_DECISIONS) }
 }
 
 /** Returns the history without the oldest twentieth of its entries. */
-export function withoutOldest({ completeSince, runs }: History): History {
+export function withoutOldest({ completeSince, runs, ...rest }: History): History {
   const count = Math.ceil(runs.length / 20)
-  return { completeSince: runs[count - 1]?.endedAt ?? completeSince, runs: runs.slice(count) }
+  return { ...rest, completeSince: runs[count - 1]?.endedAt ?? completeSince, runs: runs.slice(count) }
 }
 
 /**

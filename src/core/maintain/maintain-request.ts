@@ -37,7 +37,14 @@ export interface MaintainRequest extends Resumption {
   /** What the notifications call the cluster. */
   readonly clusterName?: string | undefined
   /** Set if the run is that of one cluster in a round. */
-  readonly inRound?: { readonly round: Round; readonly choosesNodes: boolean }
+  readonly inRound?: {
+    readonly round: Round
+    readonly choosesNodes: boolean
+    /** The nodes that get the command although they have had it. */
+    readonly repeats?: readonly string[] | undefined
+  }
+  /** Set if the abort only closes a run whose round has ended, so that the history keeps the run's verdict. */
+  readonly keepsVerdict?: true
   readonly hasSelectors: boolean
   readonly selection: RunRecord['selection']
   readonly isDryRun: boolean
@@ -82,7 +89,13 @@ export const refusal = (message: string, why: string | undefined, fix: string, s
 export const quotingRefusal = (message: string, why: string, fix: string, skip?: Advice['skip']): RunError =>
   new RunError('Refused', message, { why, fix, skip, quotesOutput: true })
 
-export const editedError = (script: string, fix: string): RunError =>
+/** Says why no further node gets the command. The nodes that it `spares` still do. */
+export interface Halt {
+  readonly error: RunError
+  readonly spares?: readonly string[]
+}
+
+export const editedError = (script: string, fix = 'repeat your command line'): RunError =>
   new RunError('Failed', `${script} has changed, so no further node was begun`, {
     why: 'the nodes before it have not tested the script as it is now',
     fix,

@@ -12,7 +12,7 @@ import { momentOf } from '../nodes/state/run-facts.ts'
 import { coversScripts, isSameCommand } from './command-digest.ts'
 import { type AnyTurn, isTurn, lastSuccessOf, lastTurnOf, successAfter } from './last-turn.ts'
 import { isSuspectOfRun, leftCordonsOf, nodesByName } from './node-changes.ts'
-import { changeOf, isFinished, isSameChange, type RunRecord, unprovenNodes, wayOfRun } from './record.ts'
+import { changeOf, hasBegun, isFinished, isSameChange, type RunRecord, unprovenNodes, wayOfRun } from './record.ts'
 
 /**
  * What became of the node in the last run of one change. `digest` is that of its command. Only the
@@ -25,6 +25,8 @@ export type Receipt = AnyTurn & {
   readonly round?: number
   /** Set if the run has stopped working before a moved pod had proven the change on this node. */
   readonly isUnproven?: true
+  /** When the command began in a turn that has not succeeded. Without it, the turn has not changed the node. */
+  readonly begunAt?: string
   /** Set unless the change is applied once. Earlier releases did not store it. */
   readonly recurs?: true
 }
@@ -58,8 +60,19 @@ export const mayHaveForgotten = (node: Node, change: string): boolean =>
 
 export const FORGOTTEN = `its receipt is forgotten, because a node keeps only ${MAX_RECEIPTS}`
 
+/** Returns when the present command began on the node in this round, also if an earlier run of the round has begun it. */
+function begunAtOf(node: Node, { options, commands }: RunRecord): string | undefined {
+  const isOfRound = (digest: string | undefined): boolean =>
+    options.round !== undefined && isSameCommand(digest, options.commandDigest)
+  const command = commands.get(node.metadata.name)
+  if (hasBegun(command) && isOfRound(command.digest)) return command.startedAt
+  const { round, digest, begunAt } = receiptFor(node, changeOf(options)) ?? {}
+  return round === options.round && isOfRound(digest) ? begunAt : undefined
+}
+
 /** Returns the receipts that the node has after this turn. */
-export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { options }: RunRecord): Receipt[] {
+export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, record: RunRecord): Receipt[] {
+  const { options } = record
   const change = changeOf(options)
   // A later run takes a node for a change that is applied once only to correct it, so the earlier success no longer counts.
   const before = [receiptFor(node, change)].find((one) => !options.isAppliedOnce || one?.run === turn.run)
@@ -70,6 +83,7 @@ export function receiptsAfter(node: Node, { command, ...turn }: AnyTurn, { optio
     change,
     digest: command?.digest ?? options.commandDigest,
     round: options.round,
+    begunAt: turn.outcome === 'Succeeded' ? undefined : begunAtOf(node, record),
     recurs: !options.isAppliedOnce || undefined,
     command: options.scheduled ? command : undefined,
     succeededAt: successAfter(before, omitUndefined({ ...turn, command })),

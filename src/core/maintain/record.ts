@@ -74,6 +74,7 @@ export interface RunOptions {
   /** The number of the round that the run belongs to, and the edition of its script (`rounds/round-mark.ts`). */
   readonly round?: number
   readonly edition?: number
+  readonly roundStart?: string
   /** Whether a later wave waits for a proof. If no other node is drained after the changed ones, one lends a pod for the trial. */
   readonly needsProof?: boolean
   /** Whether `--scheduled` began the run, and so may continue it. */
@@ -261,6 +262,10 @@ export function oldPoolOf({ options, selection: { selector } }: RunRecord): Capa
 }
 
 export const isFinished = (command: CommandRecord | undefined): boolean => command?.finalBootId !== undefined
+
+/** Whether the user's command has really been started for the node. */
+export const hasBegun = (command: CommandRecord | undefined): command is CommandRecord =>
+  command !== undefined && command.outcome !== 'NotStarted' && command.outcome !== 'Inherited'
 
 export const isProven = ({ provenParts = 0 }: RunRecord, { part = 0 }: CommandRecord): boolean => part < provenParts
 

@@ -54,8 +54,8 @@ export interface CommandProviderOptions {
   readonly leftOut: ReadonlyMap<string, string>
   /** The time after which no further command may start, in epoch milliseconds. */
   readonly until?: number | undefined
-  /** Returns true if no further command may start, although that time has not come. */
-  readonly isHalted?: () => boolean
+  /** Returns the only nodes whose command may still start, if the run is halted before that time. */
+  readonly mayStillBegin?: () => readonly string[] | undefined
   /** The nodes that the user has named with `--retry`. */
   readonly retried?: readonly string[]
   /**
@@ -178,8 +178,10 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
         // A retired machine gets its own ID, because its replacement may have the same name.
         return { ...namedMachine(name), id: `retired/${name}`, ...(hasNode && { nodeName: name }), ...stage }
       })
-    const until = options.isHalted?.() ? 0 : options.until
-    return [...[...nodes.values()].map((node) => machineOf(api, node, until)), ...retired]
+    const spared = options.mayStillBegin?.()
+    const untilOf = ({ metadata }: Node): number | undefined =>
+      spared?.includes(metadata.name) === false ? 0 : options.until
+    return [...[...nodes.values()].map((node) => machineOf(api, node, untilOf(node))), ...retired]
   }
   const nodesOf = (api: ClusterApi): Map<string, Node> => {
     const inProgress = unfinishedCommands(store.record).flatMap(([name]) => started.get(name) ?? [])

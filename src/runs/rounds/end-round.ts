@@ -1,114 +1,30 @@
-/** Ends the work of one process on a round: it gives the verdict, tells the receivers, and closes a round that is over. */
+/** Ends the work of one process on a round: it gives the verdict, and tells the receivers. */
 
 import { hash } from 'node:crypto'
 import { describeCauses, MAX_NAMED_NODES } from '../../api/node-outcomes.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { RunError } from '../../core/maintain/maintain-request.ts'
-import { changeOf, RUN_OBJECT } from '../../core/maintain/record.ts'
+import { RUN_OBJECT } from '../../core/maintain/record.ts'
 import { fixInRound } from '../../core/maintain/requests.ts'
-import type { Round } from '../../core/maintain/rounds/round.ts'
-import { latestRound, type RoundMark } from '../../core/maintain/rounds/round-mark.ts'
 import { describeError } from '../../core/maintain/verdict.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { performRun } from '../run.ts'
 import { type LastEvent, RunNotifier } from '../run-notifier.ts'
 import type { Session } from '../session.ts'
-import type { ClusterWatch } from './cluster-watch.ts'
-import { updateMark } from './mark-store.ts'
-import type { Connection, RoundCaller, RoundOutcome, RoundRequest } from './round-caller.ts'
+import type { ClusterRow, RoundOutcome } from './round-caller.ts'
 import type { RoundEnd } from './round-driver.ts'
-import { type ClusterRow, describeRow, rowsOf, sightCluster } from './round-status.ts'
-
-/** The clusters of a round, and whoever has asked for it. */
-export interface Venue {
-  readonly asked: RoundRequest
-  readonly caller: RoundCaller
-  readonly watches: readonly ClusterWatch[]
-  /** The connection whose clock times the round. */
-  readonly first: Connection
-  /** The loops that have to end before the process does. */
-  readonly loops: Promise<void>[]
-}
-
-/** Marks the round as ended in each cluster that it has reached. One mark suffices, so a cluster that does not answer is left as it is. */
-export async function endMarks(
-  { asked, watches, caller }: Venue,
-  { number }: Pick<Round, 'number'>,
-  ended: NonNullable<RoundMark['ended']>,
-): Promise<void> {
-  for (const { cluster, context } of watches.filter(({ state }) => !state.silence))
-    await updateMark(cluster, changeOf(asked.request.options), (mark) =>
-      mark?.number === number && !mark.ended ? { ...mark, ended } : undefined,
-    ).catch((error: unknown) => {
-      if (!isKubeError(error)) throw error
-      caller.say('Warning', `warning: ${context} does not know that the round has ended: ${error.message}`)
-    })
-}
-
-async function abortIn({ asked: { request }, caller }: Venue, context: string): Promise<RunError[]> {
-  const connection = await caller.connect(context)
-  try {
-    const outcome = await performRun({ ...request, clusterOptions: connection.clusterOptions }, connection.cluster, {
-      ...connection.caller,
-      confirm: async () => undefined,
-    })
-    await connection.report(outcome)
-    return outcome.error ? [outcome.error] : []
-  } finally {
-    connection.close()
-  }
-}
-
-async function rowsIn({ asked: { request, waves }, watches }: Venue, round: Round): Promise<ClusterRow[]> {
-  return rowsOf(
-    waves,
-    await Promise.all(watches.map(({ context, cluster }) => sightCluster(context, cluster, request))),
-    round,
-  )
-}
+import type { RoundJudge } from './round-judge.ts'
+import { describeRow, readRows } from './round-status.ts'
+import type { Venue } from './venue.ts'
 
 const asIdle = (row: ClusterRow): ClusterRow => (row.state === 'Waiting' ? { ...row, state: 'Idle' } : row)
 
-/** Gives up the change's run in each cluster, and then the round. With `--context`, it gives up only that cluster's run. */
-export async function abortRound(venue: Venue): Promise<RoundOutcome> {
-  const { asked, caller, watches } = venue
-  const { request, only } = asked
-  const inScope = watches.filter(({ context }) => context === (only ?? context))
-  const marks = watches.flatMap(({ reading }) => reading?.mark ?? [])
-  const latest = latestRound(marks)
-  const open = only === undefined && latest?.ended === undefined ? latest : undefined
-  const withRun = inScope.filter(({ reading }) => reading?.hasRun)
-  if (!request.isDryRun && (open || withRun.length > 0)) await caller.confirm('abort')
-  // The round ends first, so that a process which is waiting starts no run between two of the aborts.
-  if (open && !request.isDryRun) await endMarks(venue, open, 'Aborted')
-  const errors = inScope.flatMap(({ context, state: { silence } }) =>
-    silence
-      ? new RunError('Lost', `${context} does not answer, and may still have a run`, {
-          why: silence.message,
-          fix: 'repeat the abort once it answers',
-        })
-      : [],
-  )
-  for (const { context } of withRun) errors.push(...(await abortIn(venue, context)))
-  // An abort has no command, so the table is about the one that the round had last.
-  const lastMark = marks
-    .filter(({ number }) => number === open?.number)
-    .sort((a, b) => a.startedAt.localeCompare(b.startedAt))
-    .at(-1)
-  const rows = lastMark && !request.isDryRun ? await rowsIn(venue, { ...lastMark, isAppliedOnce: false }) : []
-  // It lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
-  return {
-    round: open?.number,
-    rows: rows.map((row) => ({ ...row, nodes: [], controlNodes: [] })),
-    verdict: 'Aborted',
-    error: errors[0],
-  }
-}
-
-type Ending = Pick<RoundEnd, 'isDone'> &
+export type Ending = Pick<RoundEnd, 'isDone'> &
   Partial<RoundEnd> &
-  Pick<Session, 'endsWithWindow'> & { readonly isIdle?: boolean }
+  Pick<Session, 'endsWithWindow'> & {
+    readonly isIdle?: boolean
+    /** Set if this start has ended a round that some clusters did not get. */
+    readonly expiry?: RunError | undefined
+  }
 type Judgement = Pick<RoundOutcome, 'error'> & {
   readonly verdict: Exclude<NonNullable<RoundOutcome['verdict']>, 'Aborted'>
 }
@@ -144,7 +60,10 @@ function judgeTimeEnd({ wait, finished = 0, endsWithWindow }: Ending): Judgement
       verdict: 'Refused',
       error: new RunError('Refused', `${what} during a freeze`, { ...advice, waitsFor: 'Freeze' }),
     }
-  const isSound = wait?.kind === 'Bake' || (finished > 0 && wait?.kind !== 'Trouble')
+  const isSound =
+    wait?.kind === 'Bake' ||
+    wait?.kind === 'Approval' ||
+    (finished > 0 && wait?.kind !== 'Trouble' && wait?.kind !== 'Silence')
   const error = new RunError('Postponed', `${what}, and the round is unfinished`, advice)
   return isSound ? { verdict: 'Unfinished', error: endsWithWindow ? undefined : error } : { verdict: 'Blocked', error }
 }
@@ -155,39 +74,36 @@ function judge(end: Ending, rows: readonly ClusterRow[]): Judgement {
   return end.isDone ? { verdict: 'Succeeded' } : judgeTimeEnd(end)
 }
 
-const isSettled = ({ state }: ClusterRow): boolean => state === 'Finished' || state === 'Baking' || state === 'Idle'
-
-function eventOf(
-  { verdict, error }: Judgement,
-  rows: readonly ClusterRow[],
-  { asked }: Venue,
-  { failedIn }: Ending,
-): LastEvent {
+function causesOf(error: RunError | undefined, { failedIn, wait, expiry }: Ending): string[] {
   // The error of a cluster's run may quote the output of a check, and that run has sent its own message.
   const cause = failedIn === undefined ? error && describeError(error) : `the run in ${failedIn} has stopped it`
+  const isUntold = wait?.kind === 'Approval' && error?.advice.why !== wait.message
+  return [...new Set([cause ?? [], expiry ? describeError(expiry) : [], isUntold ? wait.message : []].flat())]
+}
+
+function eventOf({ verdict, error }: Judgement, rows: readonly ClusterRow[], { asked }: Venue, end: Ending): LastEvent {
   const isUrgent =
     verdict === 'Blocked' || (verdict === 'Refused' && asked.request.isScheduled && !error?.advice.waitsFor)
   return omitUndefined<LastEvent>({
     event: verdict,
     reason: error ? NodeReason.PreflightFailed : NodeReason.Healthy,
-    message: [cause ?? [], rows.map(describeRow)].flat().join('. '),
+    message: [...causesOf(error, end), ...rows.map(describeRow)].join('. '),
     urgent: isUrgent || undefined,
-    remedy: failedIn === undefined ? error?.advice.fix : fixInRound(error?.advice.fix, failedIn),
-    keepsAlert: (error === undefined && asked.only !== undefined && !rows.every(isSettled)) || undefined,
+    remedy: end.failedIn === undefined ? error?.advice.fix : fixInRound(error?.advice.fix, end.failedIn),
   })
 }
 
-async function notify(
-  venue: Venue,
+export async function notify(
+  { asked, caller, first, watches }: Venue,
   { round: number, rows }: Pick<RoundOutcome, 'round' | 'rows'>,
   event: LastEvent,
   end: Ending,
 ): Promise<void> {
-  const { asked, caller, first, watches } = venue
   const { change, reason } = asked.request.options
   const name = asked.only ?? watches.map(({ context }) => context).join(', ')
-  // A cluster's run has paged somebody already, and a line for one cluster must not hide that another is in trouble.
-  const [isPaged, isSound] = [end.failedIn !== undefined, !rows.some(({ state }) => state === 'Failed')]
+  // A line for one cluster says nothing about the schedule, and a cluster's run that has failed has paged somebody already.
+  const isSound = asked.only === undefined && !rows.some(({ state }) => state === 'Failed' || state === 'Unhealthy')
+  const isPaged = end.failedIn !== undefined
   const notifier = new RunNotifier({
     receivers: caller.receivers.filter(({ type, isHeartbeat }) =>
       isHeartbeat ? isSound : type !== 'pagerDuty' || !isPaged,
@@ -201,10 +117,8 @@ async function notify(
     clock: first.cluster.clock,
     request: first.caller.virtual?.request,
   })
-  const isIdle =
-    !end.finished &&
-    (event.event === 'Succeeded' || event.event === 'Unfinished') &&
-    (end.isIdle === true || !end.isDone)
+  const isQuiet = (event.event === 'Succeeded' || event.event === 'Unfinished') && end.wait?.kind !== 'Approval'
+  const isIdle = isQuiet && !end.finished && (end.isIdle === true || !end.isDone)
   for (const { receiver, why } of await notifier.finish([event], {
     run: String(number ?? 'of waves'),
     isIdle,
@@ -213,18 +127,52 @@ async function notify(
     caller.say('Warning', `warning: ${receiver} has missed notifications: ${why}`)
 }
 
-/** `round` is undefined if the line was refused before it had one. A start outside of the window sends nothing, as for one cluster. */
-export async function endRound(venue: Venue, round: Round | undefined, end: Ending): Promise<RoundOutcome> {
-  const { asked } = venue
-  const { request } = asked
-  const found = round ? await rowsIn(venue, round) : []
-  const rows = end.isIdle ? found.map(asIdle) : found
-  const judgement = judge(
-    end,
-    rows.filter(({ context }) => context === (asked.only ?? context)),
+/** A rejection takes the place of whatever else has ended the process, because it decides how to go on. */
+function withRejection(end: Ending, judge: RoundJudge | undefined): Ending & Pick<RoundOutcome, 'runError'> {
+  const error = judge?.rejectedError()
+  if (error === undefined || end.error?.message === error.message)
+    return { ...end, ...(error && { failedIn: undefined }) }
+  return {
+    ...end,
+    isDone: false,
+    error,
+    failedIn: undefined,
+    runError: end.failedIn === undefined ? undefined : end.error,
+  }
+}
+
+/** A night that has ended a round is never sound, and says so unless it has something worse to say. */
+function withExpiry(own: Judgement, { expiry }: Ending): Judgement {
+  const isWorse = own.verdict === 'Cancelled' || (own.verdict === 'Failed' && own.error?.kind !== 'Lost')
+  return expiry && !isWorse ? { verdict: 'Blocked', error: expiry } : own
+}
+
+/** `roundJudge` is undefined if the line was refused before it had a round. A start outside of the window sends nothing, as for one cluster. */
+export async function endRound(
+  venue: Venue,
+  roundJudge: RoundJudge | undefined,
+  ending: Ending,
+): Promise<RoundOutcome> {
+  const { request, only } = venue.asked
+  const end = withRejection(ending, roundJudge)
+  const round = roundJudge?.round.number
+  const found = (roundJudge ? await readRows(venue, roundJudge) : []).filter(
+    ({ context }) => context === (only ?? context),
   )
-  const isSilent =
-    request.isDryRun || request.mode === 'abort' || (round === undefined && end.error?.kind === 'Postponed')
-  if (!isSilent) await notify(venue, { round: round?.number, rows }, eventOf(judgement, rows, venue, end), end)
-  return { round: end.isIdle ? undefined : round?.number, rows, ...judgement, failedIn: end.failedIn }
+  const rows = end.isIdle ? found.map(asIdle) : found
+  const judgement = withExpiry(judge(end, rows), end)
+  const isOutsideWindow = round === undefined && end.error?.kind === 'Postponed'
+  // The run of a line for one cluster has said what it did, and the round as a whole has not succeeded.
+  const isTold = only !== undefined && judgement.error === undefined
+  if (!request.isDryRun && request.mode !== 'abort' && !isOutsideWindow && !isTold)
+    await notify(venue, { round, rows }, eventOf(judgement, rows, venue, end), end)
+  const { failedIn, runError, wait, isDone } = end
+  return {
+    round: end.isIdle ? undefined : round,
+    rows,
+    ...judgement,
+    failedIn,
+    runError,
+    waitsFor: isDone ? undefined : wait?.message,
+  }
 }

@@ -1,8 +1,10 @@
 /** Executes the plans of a round: it starts the clusters' runs, holds them, and stops them. */
 
+import { isControlNode } from '../../api/node-facts.ts'
 import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
 import { editedError, RunError } from '../../core/maintain/maintain-request.ts'
 import { changeOf } from '../../core/maintain/record.ts'
+import { brokenNodes } from '../../core/maintain/rounds/judge-cluster.ts'
 import {
   holdOf,
   planRound,
@@ -11,8 +13,7 @@ import {
   type Start,
   type Wait,
 } from '../../core/maintain/rounds/plan-round.ts'
-import type { Round } from '../../core/maintain/rounds/round.ts'
-import { failureOfRun, isFinishedIn, markOfRound } from '../../core/maintain/rounds/round-mark.ts'
+import { failureOfRun, hasReached, isFinishedIn, markOfRound } from '../../core/maintain/rounds/round-mark.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Caller } from '../caller.ts'
@@ -20,28 +21,28 @@ import { type Outcome, performRun } from '../run.ts'
 import { type ClusterWatch, TICK_MS } from './cluster-watch.ts'
 import { isOver, updateMark } from './mark-store.ts'
 import type { RoundCaller, RoundRequest } from './round-caller.ts'
+import type { RoundJudge } from './round-judge.ts'
 import { Seat } from './seat.ts'
+import { sameClusterError } from './venue.ts'
 
-export const requestIn = (
+/** Returns the request of one cluster's run. It goes on without the nodes that an approval has set aside, as long as they are out of order. */
+export function requestIn(
   request: MaintainRequest,
-  round: Round,
+  { round, decisions }: Pick<RoundJudge, 'round' | 'decisions'>,
+  { objects, reading }: ClusterWatch,
   { needsProof, choosesNodes }: Omit<Start, 'context'>,
-): MaintainRequest => ({
-  ...request,
-  options: { ...request.options, round: round.number, edition: round.edition, needsProof },
-  inRound: { round, choosesNodes },
-})
-
-/** Returns the error for two contexts of one cluster, whose nodes would get the change as those of the earlier wave. */
-export function sameClusterError(watches: readonly ClusterWatch[]): RunError | undefined {
-  const same = [...Map.groupBy(watches, ({ id }) => id)].find(([id, all]) => id !== undefined && all.length > 1)?.[1]
-  const contexts = same?.map(({ context }) => context).join(' and ')
-  return (
-    same &&
-    new RunError('Invalid', `the contexts ${contexts} lead to the same cluster`, {
-      fix: 'remove one of them from the file',
-    })
-  )
+): MaintainRequest {
+  const released = decisions.rejections.filter((one) => one.released)
+  const setAside = brokenNodes(released, objects.nodes ?? [])
+    .flatMap((node) => (isControlNode(node) ? [] : node.metadata.name))
+    .filter((name) => !request.retry.includes(name))
+  const skip = setAside.length > 0 && { skip: [...(request.options.skip ?? []), ...setAside] }
+  const { number, edition, roundStart } = round
+  return {
+    ...request,
+    options: { ...request.options, ...skip, round: number, edition, roundStart, needsProof },
+    inRound: { round, choosesNodes, repeats: hasReached(reading?.mark, round) ? reading?.mark?.repeats : undefined },
+  }
 }
 
 export interface RoundEnd {
@@ -55,7 +56,7 @@ export interface RoundEnd {
 }
 
 interface DriverOptions extends RoundRequest {
-  readonly round: Round
+  readonly judge: RoundJudge
   readonly caller: RoundCaller
   readonly clock: Clock
   readonly until: number | undefined
@@ -75,7 +76,7 @@ export class RoundDriver {
 
   constructor(options: DriverOptions, watches: readonly ClusterWatch[], isDue: (context: string) => boolean) {
     this.#options = options
-    this.#seats = watches.map((watch) => new Seat(watch, options.round, isDue(watch.context)))
+    this.#seats = watches.map((watch) => new Seat(watch, options.judge.round, isDue(watch.context)))
   }
 
   readonly wake = (): void => this.#wake.abort()
@@ -130,7 +131,8 @@ export class RoundDriver {
   }
 
   #observe(): RoundObserved {
-    return { ...this.#options, clusters: this.#seats.map((seat) => seat.observe()) }
+    const { judge } = this.#options
+    return judge.observe(this.#seats.map((seat) => seat.observe(judge.stateOf(seat.watch))))
   }
 
   #plan(): RoundPlan {
@@ -160,7 +162,11 @@ export class RoundDriver {
   }
 
   async #pass({ watch }: Seat): Promise<void> {
-    const { round, request, caller } = this.#options
+    const {
+      judge: { round },
+      request,
+      caller,
+    } = this.#options
     const { clock } = watch.cluster
     await updateMark(watch.cluster, changeOf(request.options), (mark) =>
       isOver(mark, round) ? undefined : { ...markOfRound(mark, round, clock.now()), isFinished: true },
@@ -178,6 +184,10 @@ export class RoundDriver {
       // The round calls the heartbeat, because one cluster's success says nothing about the others.
       receivers: caller.receivers.filter(({ isHeartbeat }) => !isHeartbeat),
       hold: () => holdOf(this.#observe(), seat.watch.context),
+      halt: () => {
+        const error = this.#options.judge.rejectedError()
+        return error && { error, spares: seat.runs === 0 ? this.#options.request.retry : [] }
+      },
       confirm: async () => undefined,
       follow(...call) {
         const follower = caller.follow(...call)
@@ -193,15 +203,16 @@ export class RoundDriver {
     }
   }
 
-  async #perform(seat: Seat, start: Start): Promise<Outcome> {
-    const { request, round, caller } = this.#options
+  /** Returns undefined if a request has failed before the run has begun. */
+  async #perform(seat: Seat, start: Start): Promise<Outcome | undefined> {
+    const { request, judge, caller } = this.#options
     const connection = await caller.connect(start.context)
     try {
       // A second run is only for the proof, and must not repeat the user's decisions about single nodes.
       const asked: MaintainRequest =
         seat.runs === 0 ? request : { ...request, mode: 'start', retry: [], assumeDone: [] }
       const outcome = await performRun(
-        requestIn({ ...asked, clusterOptions: connection.clusterOptions }, round, start),
+        requestIn({ ...asked, clusterOptions: connection.clusterOptions }, judge, seat.watch, start),
         connection.cluster,
         this.#callerFor(seat, connection.caller),
       )
@@ -210,11 +221,8 @@ export class RoundDriver {
     } catch (error) {
       if (error === this.#stopping.signal.reason || error === caller.cancel.reason) return {}
       if (!isKubeError(error)) throw error
-      const fix = 'check the connection; then repeat your command line'
-      this.#stop(
-        new RunError('Lost', `${start.context} does not answer`, { why: error.message, fix, isUnfinished: true }),
-      )
-      return {}
+      seat.noteOutage(error.message)
+      return undefined
     } finally {
       connection.close()
     }
@@ -222,17 +230,22 @@ export class RoundDriver {
 
   async #run(seat: Seat, start: Start): Promise<void> {
     const { watch } = seat
-    const { error, ending } = await this.#perform(seat, start)
+    const outcome = await this.#perform(seat, start)
+    if (outcome === undefined) return
+    const { error, ending } = outcome
     this.#finished += ending?.finished ?? 0
     await Promise.race([watch.refresh(), this.#options.clock.after(MAX_REFRESH_MS, this.#stopping.signal)])
     seat.ownFailure = undefined
     // Another process or a freeze has come between the plan and the lock, and the next plan waits for that.
     if (error?.advice.waitsFor === 'WorkingRun' || error?.advice.waitsFor === 'Freeze') return
-    seat.runs += 1
-    seat.hasSoughtProof = start.needsProof && start.choosesNodes && !!ending?.finished
-    const isFinished = isFinishedIn(watch.reading?.mark, this.#options.round)
+    seat.noteRun(start.needsProof && start.choosesNodes && !!ending?.finished)
+    this.#conclude(watch, error)
+  }
+
+  #conclude(watch: ClusterWatch, error: RunError | undefined): void {
+    const isFinished = isFinishedIn(watch.reading?.mark, this.#options.judge.round)
     if (isFinished && (error === undefined || error.kind === 'Failed' || error.kind === 'Postponed')) return
-    if (error && error.kind !== 'Postponed') this.#stop(error, start.context)
+    if (error && error.kind !== 'Postponed') this.#stop(error, watch.context)
     // Only the end of its time leaves a run unfinished without a failure, and the clusters' clocks may differ.
     else this.#options = { ...this.#options, until: 0 }
   }

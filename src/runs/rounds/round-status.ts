@@ -3,10 +3,9 @@
 import { parseDuration } from '../../api/duration.ts'
 import { describeOutcomes, type NodeAccount } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
-import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
-import { accountOf } from '../../core/maintain/account.ts'
+import { accountOf, leftNodes } from '../../core/maintain/account.ts'
 import {
   describeControlNodes,
   type NodeStanding,
@@ -17,131 +16,176 @@ import { isSameCommand } from '../../core/maintain/command-digest.ts'
 import { isOfChange } from '../../core/maintain/going-ahead.ts'
 import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
 import { changeOf } from '../../core/maintain/record.ts'
-import { bakedAt, type Wave } from '../../core/maintain/rounds/plan-round.ts'
-import type { Round } from '../../core/maintain/rounds/round.ts'
-import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
+import { approvalOf } from '../../core/maintain/rounds/decisions.ts'
+import { bakedAt } from '../../core/maintain/rounds/plan-round.ts'
+import type { Round, Wave } from '../../core/maintain/rounds/round.ts'
+import { hasReached, isFinishedIn, type RoundMark } from '../../core/maintain/rounds/round-mark.ts'
+import { momentOf } from '../../core/nodes/state/run-facts.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import type { RunCluster } from '../caller.ts'
 import { listNodesFor } from '../history-store.ts'
 import { readRun } from '../run-store.ts'
-import { MAX_ANSWER_MS, type Reading, readCluster } from './cluster-watch.ts'
+import type { ClusterWatch, Reading } from './cluster-watch.ts'
+import type { ClusterRow } from './round-caller.ts'
+import type { RoundJudge } from './round-judge.ts'
+import { inAll, type Venue } from './venue.ts'
 
-export interface ClusterRow {
-  readonly context: string
-  /** The number of its wave, from 1 on. */
-  readonly wave: number
-  /** `Waiting` has not been reached by the round with the present command. `Idle` has no due node, and needs no round. */
-  readonly state: 'Waiting' | 'Working' | 'Unfinished' | 'Failed' | 'Baking' | 'Finished' | 'Idle' | 'Unreachable'
-  readonly provenAt?: string
-  readonly bakesUntil?: string
-  readonly watchedUntil?: string
-  readonly freeze?: string
-  /** Why it has failed, or does not answer. */
-  readonly why?: string
-  /** The nodes that the round has left there. */
-  readonly left: readonly NodeAccount[]
-  readonly nodes: readonly NodeStanding[]
-  /** The control nodes that lack the change, because the file names no group. */
-  readonly controlNodes: readonly string[]
+/** What the nodes of a cluster say about the change. */
+interface Sighting extends Pick<ClusterRow, 'nodes' | 'controlNodes'> {
+  /** The nodes that its unfinished run has left, if it has one. */
+  readonly left: readonly NodeAccount[] | undefined
 }
 
-export interface Sighting {
-  readonly context: string
-  readonly now: number
-  readonly reading?: Reading
-  readonly nodes: readonly NodeStanding[]
-  readonly controlNodes?: readonly string[]
-  readonly why?: string
-}
-
-async function sight(
-  context: string,
-  cluster: RunCluster,
-  request: MaintainRequest,
-  signal: AbortSignal,
-): Promise<Sighting> {
-  const reading = await readCluster(cluster, request, signal)
+async function sight({ cluster, reading }: ClusterWatch, request: MaintainRequest): Promise<Sighting> {
   const all = await listNodesFor(cluster.client, changeOf(request.options))
   const stored = await readRun(cluster.client, all)
   const now = cluster.clock.now()
   const record = [stored?.record, stored?.waiting?.record].find((one) => isOfChange(request, one))
-  const isAlive = record === stored?.record && reading.live !== undefined
+  const isAlive = record === stored?.record && reading?.live !== undefined
+  const account = record && accountOf(record, { nodes: all, now, isAlive })
   const olderThanMs = parseDuration(request.options.olderThan)
   const nodes = standingsOf(all, {
     selection: ownSelectors(request.selection, request.options),
     change: changeOf(request.options),
     since: olderThanMs && now - olderThanMs,
-    unfinished: record ? accountOf(record, { nodes: all, now, isAlive }).nodes : [],
+    unfinished: account?.nodes ?? [],
     now,
   })
-  const lacking = nodes.filter(({ isControlNode, state }) => isControlNode && state !== 'Done')
-  return {
-    context,
-    now,
-    reading,
-    nodes,
-    controlNodes: request.options.hasDefaultGroup ? lacking.map(({ name }) => name) : [],
-  }
+  const lacking = nodes.filter(
+    ({ isControlNode, state }) => request.options.hasDefaultGroup && isControlNode && state !== 'Done',
+  )
+  return { nodes, controlNodes: lacking.map(({ name }) => name), left: account && leftNodes(account) }
 }
 
-/** Reads what the table needs from one cluster, and gives up on one that does not answer in time. */
-export async function sightCluster(context: string, cluster: RunCluster, request: MaintainRequest): Promise<Sighting> {
-  const done = new AbortController()
-  const silent = (why: string): Sighting => ({ context, now: cluster.clock.now(), nodes: [], why })
-  const sighting = sight(context, cluster, request, done.signal).catch((error: unknown) => {
-    if (!isKubeError(error) && !done.signal.aborted) throw error
-    return silent(errorMessage(error))
-  })
-  const late = cluster.clock.after(MAX_ANSWER_MS, done.signal).then(() => silent('a request is taking too long'))
-  return await Promise.race([sighting, late]).finally(() => done.abort())
-}
-
-function stateOf({ reading, now }: Sighting, wave: Wave, round: Round): ClusterRow['state'] {
-  if (reading === undefined) return 'Unreachable'
-  const { mark, live, hasRun, failure } = reading
-  if (live !== undefined && hasRun) return 'Working'
+function stateOf({ mark, live, record, failure }: Reading, wave: Wave, round: Round, now: number): ClusterRow['state'] {
+  if (live !== undefined && record) return 'Working'
   if (mark === undefined || !hasReached(mark, round)) return 'Waiting'
   if (!isFinishedIn(mark, round)) return failure === undefined ? 'Unfinished' : 'Failed'
-  return !mark.ended && now < bakedAt(mark, wave) ? 'Baking' : 'Finished'
+  return mark.ended ? 'Finished' : stateOfFinished(mark, wave, now)
 }
 
-function rowOf(sighting: Sighting, wave: Wave, round: Round): Omit<ClusterRow, 'wave'> {
-  const { context, reading } = sighting
-  const nodes = sighting.nodes.map((node): NodeStanding => {
+function stateOfFinished(mark: RoundMark, wave: Wave, now: number): ClusterRow['state'] {
+  // Without a proof, the cluster gets the command again.
+  if (mark.provesFrom !== undefined && mark.bakesFrom === undefined) return 'Unfinished'
+  return now < bakedAt(mark, wave) ? 'Baking' : 'Finished'
+}
+
+/** A process that watches says so in the mark once a minute, so one that has been killed counts for this long. */
+export const MAX_UNWATCHED_MS = 120_000
+
+function ofMark(mark: RoundMark, wave: Wave, state: ClusterRow['state'], now: number): Partial<ClusterRow> {
+  const { provenAt, watchedUntil, watchedBy, ended } = mark
+  const isWatched = !ended && now - momentOf(watchedUntil, 0) <= MAX_UNWATCHED_MS
+  const bakesUntil = state === 'Baking' ? formatTimestamp(bakedAt(mark, wave)) : undefined
+  return omitUndefined({ provenAt, bakesUntil, watchedUntil, watchedBy: isWatched ? watchedBy : undefined })
+}
+
+const withOutdated = (nodes: readonly NodeStanding[], round: Round): NodeStanding[] =>
+  nodes.map((node) => {
     const isOutdated =
       node.state === 'Done' && node.receipt?.round === round.number && !isSameCommand(node.receipt.digest, round.digest)
-    return isOutdated && !reading?.mark?.ended ? { ...node, state: 'Overdue', outcome: 'Outdated' } : node
+    return isOutdated ? { ...node, state: 'Overdue', outcome: 'Outdated' } : node
   })
-  const mark = hasReached(reading?.mark, round) ? reading?.mark : undefined
-  const state = stateOf(sighting, wave, round)
-  return omitUndefined<Omit<ClusterRow, 'wave'>>({
-    ...{ context, state, nodes },
-    controlNodes: sighting.controlNodes ?? [],
-    provenAt: mark?.provenAt,
-    bakesUntil: mark && state === 'Baking' ? formatTimestamp(bakedAt(mark, wave)) : undefined,
-    watchedUntil: mark?.watchedUntil,
-    freeze: reading?.freeze,
-    why: sighting.why ?? reading?.failure,
-    left: state === 'Working' ? [] : (mark?.left ?? []),
+
+function ofJudgement(
+  watch: ClusterWatch,
+  judge: RoundJudge,
+  own: ClusterRow['state'],
+): Pick<ClusterRow, 'state' | 'why' | 'remarks'> {
+  const { trouble, remarks = [], mark } = judge.judgementOf(watch) ?? {}
+  const all = [
+    ...remarks,
+    ...(mark?.setback && !mark.isPassed ? [`It had to begin anew, because ${mark.setback}`] : []),
+  ]
+  return omitUndefined({
+    state: trouble && (own === 'Baking' || own === 'Finished') ? 'Unhealthy' : own,
+    why: [watch.reading?.failure ?? [], trouble?.message ?? []].flat().join('. ') || undefined,
+    remarks: all.length > 0 ? all : undefined,
   })
 }
 
-export const rowsOf = (waves: readonly Wave[], sightings: readonly Sighting[], round: Round): ClusterRow[] =>
-  waves.flatMap((wave, index) =>
-    sightings
+function approvalIn(watch: ClusterWatch, wave: Wave, { round, decisions }: RoundJudge): ClusterRow['approval'] {
+  if (!wave.needsApproval || isFinishedIn(watch.reading?.mark, round)) return undefined
+  return approvalOf(decisions, round, watch) ? 'Given' : 'Missing'
+}
+
+function rowOf(
+  watch: ClusterWatch,
+  sighting: Sighting | string,
+  wave: Wave,
+  judge: RoundJudge,
+): Omit<ClusterRow, 'wave'> {
+  const {
+    context,
+    reading,
+    state: { now },
+  } = watch
+  const { round } = judge
+  if (typeof sighting === 'string' || reading === undefined)
+    return { context, state: 'Unreachable', why: String(sighting), left: [], nodes: [], controlNodes: [] }
+  const mark = hasReached(reading.mark, round) ? reading.mark : undefined
+  const judged = ofJudgement(watch, judge, stateOf(reading, wave, round, now))
+  // A process that was killed has not told the mark which nodes it has left.
+  const left = (mark && !mark.isFinished && sighting.left) || mark?.left || []
+  return omitUndefined<Omit<ClusterRow, 'wave'>>({
+    context,
+    ...judged,
+    ...(mark && ofMark(mark, wave, judged.state, now)),
+    nodes: reading.mark?.ended ? sighting.nodes : withOutdated(sighting.nodes, round),
+    controlNodes: sighting.controlNodes,
+    freeze: reading.freeze,
+    approval: approvalIn(watch, wave, judge),
+    left: judged.state === 'Working' ? [] : left,
+  })
+}
+
+/** Returns the table from the clusters' last readings, and gives up on a cluster whose nodes do not arrive in time. */
+export async function readRows(venue: Venue, judge: RoundJudge): Promise<ClusterRow[]> {
+  const { request, waves } = venue.asked
+  const sightings = new Map<ClusterWatch, Sighting | string>()
+  await inAll(venue, async (watch) => {
+    const sighting = watch.state.silence?.message ?? (await sight(watch, request).catch(asSilence))
+    sightings.set(watch, sighting)
+  })
+  return waves.flatMap((wave, index) =>
+    venue.watches
       .filter(({ context }) => wave.contexts.includes(context))
-      .map((sighting) => ({ wave: index + 1, ...rowOf(sighting, wave, round) })),
+      .map((watch) => ({
+        wave: index + 1,
+        ...rowOf(watch, sightings.get(watch) ?? 'a request is taking too long', wave, judge),
+      })),
   )
+}
+
+function asSilence(error: unknown): string {
+  if (!isKubeError(error)) throw error
+  return error.message
+}
 
 /** Returns what a row says beyond its state. */
-export function remarksOf({ bakesUntil, freeze, why, left, nodes, controlNodes }: ClusterRow): string[] {
+export function remarksOf({
+  bakesUntil,
+  freeze,
+  why,
+  left,
+  nodes,
+  controlNodes,
+  approval,
+  remarks = [],
+}: ClusterRow): string[] {
   const excused = nodes.filter(({ state }) => state === 'Excused').length
   const young =
     excused > 0 ? `${plural(excused, 'node is', 'nodes are')} younger than olderThan, and not overdue yet` : undefined
   const control = controlNodes.length > 0 ? describeControlNodes(controlNodes) : undefined
-  return [bakesUntil && `until ${bakesUntil}`, freeze, why, ...describeOutcomes(left), young, control].filter(
-    (part) => part !== undefined,
-  )
+  return [
+    bakesUntil && `until ${bakesUntil}`,
+    freeze,
+    approval && { Missing: 'it needs an approval', Given: 'it is approved' }[approval],
+    why,
+    ...remarks,
+    ...describeOutcomes(left),
+    young,
+    control,
+  ].filter((part) => part !== undefined)
 }
 
 export const describeRow = (row: ClusterRow): string =>

@@ -4,14 +4,14 @@ import { RunError } from '../../core/maintain/maintain-request.ts'
 import { describeRequest } from '../../core/maintain/requests.ts'
 import type { ClusterState } from '../../core/maintain/rounds/plan-round.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
-import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
-import type { ClusterWatch } from './cluster-watch.ts'
+import { hasEarlierStart, hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
+import { MAX_OUTAGE_MS } from '../../core/maintain/run-life.ts'
+import { type ClusterWatch, type Reading, TICK_MS } from './cluster-watch.ts'
 import { isOver } from './mark-store.ts'
 
 export class Seat {
   readonly watch: ClusterWatch
   runs = 0
-  hasSoughtProof = false
   running: Promise<void> | undefined
   /** The failure that this process sees in its own run, sooner than a reading does. */
   ownFailure: string | undefined
@@ -20,6 +20,10 @@ export class Seat {
   /** What the first reading has shown: a failure, until a run has got past it, and a cancellation that was not meant for this process. */
   #former: { failure: string | undefined; readonly cancel: string | undefined } | undefined
   #hadOwnMark = false
+  /** The runs since the cluster last lost its proof, which was at `from`. */
+  #attempts = { from: undefined as string | undefined, runs: 0, hasSoughtProof: false }
+  /** Set while requests fail before a run has begun. */
+  #outage: { readonly message: string; readonly since: number; readonly at: number } | undefined
 
   constructor(watch: ClusterWatch, round: Round, isDue: boolean) {
     this.watch = watch
@@ -27,16 +31,45 @@ export class Seat {
     this.#isDue = isDue
   }
 
-  observe(): ClusterState {
-    const { watch, runs, hasSoughtProof } = this
+  noteRun(hasSoughtProof: boolean): void {
+    this.runs += 1
+    this.#outage = undefined
+    this.#attempts = { ...this.#attempts, runs: this.#attempts.runs + 1, hasSoughtProof }
+  }
+
+  noteOutage(message: string): void {
+    const at = this.watch.cluster.clock.now()
+    this.#outage = { message, at, since: this.#outage?.since ?? at }
+  }
+
+  observe(judged: Pick<ClusterState, 'problem' | 'isVoidAgain'>): ClusterState {
+    const { state, reading } = this.watch
     const isRunning = this.running !== undefined
-    const { live, failure: stored, mark } = watch.reading ?? {}
-    if (watch.reading) this.#former ??= { cancel: mark?.cancel?.id, failure: live === undefined ? stored : undefined }
-    if (this.#former && isFinishedIn(mark, this.#round) && !isRunning) this.#former.failure = undefined
-    const isRetried = this.#former?.failure !== undefined
-    const failure = this.#former?.failure ?? (isRunning ? this.ownFailure : stored)
-    const isWorking = isRunning || live !== undefined
-    return { ...watch.state, isDue: this.#isDue, runs, hasSoughtProof, isWorking, failure, isRetried }
+    if (reading) this.#remember(reading)
+    return {
+      ...state,
+      ...judged,
+      runs: this.#attempts.runs,
+      hasSoughtProof: this.#attempts.hasSoughtProof,
+      silence: state.silence ?? this.#pause(state.now),
+      isDue: this.#isDue,
+      isWorking: isRunning || reading?.live !== undefined,
+      failure: this.#former?.failure ?? (isRunning ? this.ownFailure : reading?.failure),
+      isRetried: this.#former?.failure !== undefined,
+    }
+  }
+
+  #remember({ live, failure, mark }: Reading): void {
+    this.#former ??= { cancel: mark?.cancel?.id, failure: live === undefined ? failure : undefined }
+    if (isFinishedIn(mark, this.#round) && this.running === undefined) this.#former.failure = undefined
+    const from = hasReached(mark, this.#round) ? mark?.provesFrom : undefined
+    if (this.#attempts.from !== from) this.#attempts = { from, runs: 0, hasSoughtProof: false }
+  }
+
+  /** Makes the cluster silent for a moment after a failed request, so that its run is tried again, but not for ever. */
+  #pause(now: number): ClusterState['silence'] {
+    const { message = '', since = now, at = Number.NEGATIVE_INFINITY } = this.#outage ?? {}
+    return now < at + TICK_MS ? { message, hasLasted: at - since > MAX_OUTAGE_MS } : undefined
   }
 
   /** Returns why this process has to leave the round to others. */
@@ -51,7 +84,7 @@ export class Seat {
         advice,
       )
     const isOwn = hasReached(mark, this.#round)
-    const isReplaced = this.#hadOwnMark && !isOwn
+    const isReplaced = (this.#hadOwnMark && !isOwn) || hasEarlierStart(mark, this.#round)
     this.#hadOwnMark ||= isOwn
     if (isReplaced || (isOver(mark, this.#round) && !(isOwn && mark?.ended === 'Finished')))
       return new RunError('Refused', `another process has aborted or replaced the round in ${context}`, {

@@ -1,6 +1,6 @@
 /** Generates a fleet, a change, and what goes wrong while the change travels. */
 
-import type { Wave } from '../../../src/core/maintain/rounds/plan-round.ts'
+import type { Wave } from '../../../src/core/maintain/rounds/round.ts'
 import { seededRandom } from '../../support/fixtures/seeded-random.ts'
 import type { ClusterSize } from '../../support/harness/virtual-round.ts'
 

@@ -27,9 +27,9 @@ async function inCluster(
         runVirtually(world, {
           ...run,
           options: { soak: '20s', nodeTimeout: '3m', ...options },
-          command(node) {
+          command(node, call) {
             commands.push(node)
-            return command(node)
+            return command(node, call)
           },
         })
       world.stopOperator()

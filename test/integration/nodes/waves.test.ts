@@ -96,9 +96,10 @@ test('a bad command that is repeated on one node of dev costs one pod, and reach
         api.patch(NODES, { name }, { metadata: { annotations: { [NODE_ANNOTATIONS.noImage]: 'true' } } })
         return broken.push(name) && 0
       }
-      const { error } = await round({}, { options, command })
+      const { error, runError } = await round({}, { options, command })
+      expect(error?.message).toContain('is rejected')
       const cordoned = api.all(NODES).flatMap(({ metadata, spec }) => (spec.unschedulable ? metadata.name : []))
-      expect([error?.advice.why, broken.length, cordoned]).toEqual([
+      expect([runError?.advice.why, broken.length, cordoned]).toEqual([
         expect.stringContaining('1 moved pod does not run'),
         1,
         broken,

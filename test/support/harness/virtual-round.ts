@@ -1,11 +1,12 @@
 /** Calls the round of `kobe node maintain --file` on several clusters that share one virtual clock. */
 
+import { LEASES, NODE_LEASE_NAMESPACE } from '../../../src/api/builtin/coordination.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import type { Wave } from '../../../src/core/maintain/rounds/plan-round.ts'
+import type { Wave } from '../../../src/core/maintain/rounds/round.ts'
 import { type Log, silentLog } from '../../../src/kube/log.ts'
 import { performRound } from '../../../src/runs/rounds/round.ts'
 import type { RoundCaller, RoundOutcome } from '../../../src/runs/rounds/round-caller.ts'
-import { FakeApiServer, type Stored } from '../../explore/clusters/api-server.ts'
+import { FakeApiServer, isPoweredOff, isReady, type Stored } from '../../explore/clusters/api-server.ts'
 import { startCluster } from '../../explore/clusters/run-scenario.ts'
 import { restartOf } from '../../explore/clusters/scenario.ts'
 import { FakeClock } from '../fakes/fake-clock.ts'
@@ -26,12 +27,26 @@ export interface ClusterSize {
   readonly replicas: number
 }
 
+/** Kubelets that run renew their Leases during a jump. Otherwise, every node would be NotReady for a moment after it. */
+class FleetClock extends FakeClock {
+  readonly worlds = new Map<string, RunWorld>()
+
+  override async skip(ms: number): Promise<void> {
+    const jump = super.skip(ms)
+    const renewTime = new Date(this.now()).toISOString().replace('Z', '000Z')
+    for (const { api } of this.worlds.values())
+      for (const { metadata } of api.all(NODES).filter((node) => isReady(node) && !isPoweredOff(node)))
+        api.patch(LEASES, { namespace: NODE_LEASE_NAMESPACE, name: metadata.name }, { spec: { renewTime } })
+    await jump
+  }
+}
+
 /** Starts the clusters, and throws if a controller has met a defect of its own by the time that `act` has ended. */
 export async function inFleet<T>(
   sizes: Readonly<Record<string, ClusterSize>>,
   act: (fleet: Fleet) => Promise<T>,
 ): Promise<T> {
-  const clock = new FakeClock()
+  const clock = new FleetClock()
   const bugs: unknown[] = []
   const error = ({ err }: { err?: unknown }) =>
     (err instanceof TypeError || err instanceof RangeError) && bugs.push(err)
@@ -40,7 +55,7 @@ export async function inFleet<T>(
   const { random } = Math
   Math.random = seededRandom(1)
   try {
-    const worlds = new Map<string, RunWorld>()
+    const { worlds } = clock
     for (const [name, { workers, replicas }] of Object.entries(sizes)) {
       const world = { api: new FakeApiServer(clock), clock, log }
       const scenario = restartOf({ apps: replicas > 0 ? [deployment('web', replicas)] : [] }, { workers })
@@ -70,6 +85,7 @@ export interface VirtualRound {
   readonly only?: string
   readonly skipsGate?: boolean
   readonly isEdited?: boolean
+  readonly approves?: boolean
   /** The value of `--until`. */
   readonly forMs?: number | undefined
 }
@@ -117,7 +133,12 @@ export function startRound(fleet: Fleet, round: VirtualRound): RoundProcess {
     confirm: async () => undefined,
   }
   requestOf(fleet.worlds.get(first)!, { assumeDone: [], ...round.runIn(first) })
-    .then((request) => performRound({ request: { ...request, mode }, waves, only, skipsGate, isEdited }, caller))
+    .then((request) =>
+      performRound(
+        { request: { ...request, mode }, waves, only, skipsGate, isEdited, approves: round.approves },
+        caller,
+      ),
+    )
     .then(
       (outcome) => life.signal.aborted || Object.assign(process, { outcome }),
       (crash: unknown) => life.signal.aborted || Object.assign(process, { crash }),

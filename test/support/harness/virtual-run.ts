@@ -37,9 +37,11 @@ export interface VirtualRun {
   readonly checks?: readonly RunCheck[]
   readonly answer?: (check: RunCheck, node: string | undefined, signal: AbortSignal) => Promise<CommandOutcome>
   /** Default: it reboots the node. */
-  readonly command?: (node: string) => Promise<CommandOutcome>
+  readonly command?: (node: string, call: Call) => Promise<CommandOutcome>
   /** The argument of the command, by which a resume can tell that it has changed. */
   readonly script?: string
+  /** Further words of the command. */
+  readonly words?: readonly string[]
   /** The text of the script. With null, the digest covers no script, as in release 0.10.0. */
   readonly content?: string | null
   readonly editedScript?: () => string | undefined
@@ -74,7 +76,7 @@ async function reboot({ api, clock }: RunWorld, name: string): Promise<CommandOu
 
 /** Returns the command line that starts the run, or that resumes the one which the cluster has. */
 export async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<MaintainRequest> {
-  const { options: { scheduled = false, ...options } = {}, retry = [], script = 'patch', selector } = run
+  const { options: { scheduled = false, ...options } = {}, retry = [], script = 'patch', words = [], selector } = run
   const { record } = (await readRun(api.client())) ?? {}
   const unknown = (record ? unfinishedCommands(record) : []).flatMap(([name, { outcome, retirement }]) =>
     outcome === undefined && !retirement?.isEmptied && !retry.includes(name) ? name : [],
@@ -84,7 +86,7 @@ export async function requestOf({ api }: RunWorld, run: VirtualRun): Promise<Mai
     verb: options.retirement ? 'retire' : 'maintain',
     mode: record && ((!scheduled && !options.change) || retry.length + assumeDone.length > 0) ? 'resume' : 'start',
     isScheduled: scheduled,
-    command: options.retirement?.hasCommand === false ? [] : ['sh', script, '{node}'],
+    command: options.retirement?.hasCommand === false ? [] : ['sh', script, '{node}', ...words],
     ...(run.content !== null && { scripts: { files: [script], content: run.content ?? '' } }),
     program: 'sh',
     onlyIf: run.onlyIf && ONLY_IF,
@@ -188,7 +190,7 @@ export function callerOf(
     async showPlan({ plan }) {
       seen.plan = plan
     },
-    runCommand: ({ values }) => command(values.node),
+    runCommand: (call) => command(call.values.node, call),
     async capture(call) {
       if (life.signal.aborted) return { outcome: 0, stdout: [], line: '' }
       if (call.command !== ONLY_IF) return { outcome: await answerOf(run, call), stdout: [], line: '' }

@@ -1,4 +1,5 @@
 import { type CommandEntry, defineCommand } from '../../define-command.ts'
+import { approveCommand } from './approve.ts'
 import { cancelCommand } from './cancel.ts'
 import { checkNodesCommand } from './check/command.ts'
 import { drillCommand, powerCommand } from './drill/command.ts'
@@ -43,6 +44,11 @@ export const nodeCommand = defineCommand({
         name: 'retire',
         summary: 'Empty or replace a node pool',
         load: async () => retireCommand,
+      },
+      {
+        name: 'approve',
+        summary: 'Approve a wave, or lift the rejection of a command',
+        load: async () => approveCommand,
       },
       { name: 'history', summary: 'List the runs that have ended in a cluster', load: async () => historyCommand },
       {

@@ -1,83 +1,102 @@
-/** Judges a cluster that a round has finished, while the round waits or works elsewhere. */
+/** Finds the nodes on which a round's command has begun, and what has become of each since. */
 
+import { findCondition } from '../../../api/builtin/common.ts'
 import type { Node } from '../../../api/builtin/node.ts'
-import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
-import { fnv1a32 } from '../../../base/fnv.ts'
-import { someOf } from '../../../base/some-of.ts'
-import { isRunningJob } from '../../drain/last-attempts.ts'
-import { controllerKey, podName } from '../../drain/pod.ts'
-import { failureOf, isStarting, isUnready } from '../../nodes/availability/pod-health.ts'
-import { isBeingRemoved } from '../../nodes/state/in-service.ts'
-import { named } from '../../nodes/state/problem.ts'
+import { isLeaving } from '../../nodes/state/in-service.ts'
+import { momentOf } from '../../nodes/state/run-facts.ts'
 import { isSameCommand } from '../command-digest.ts'
-import { isSuspectOfRun } from '../node-changes.ts'
+import { lastTurnOf } from '../last-turn.ts'
+import { currentBootId, idOf, isSuspectOfRun } from '../node-changes.ts'
 import { receiptFor } from '../receipts.ts'
+import { hasBegun, isFinished, isSameChange, type RunRecord } from '../record.ts'
 import type { RoundMark } from './round-mark.ts'
 
-/** What is kept of a pod that belongs to a workload. A large cluster has too many pods to keep more. */
-export interface PodSummary {
-  readonly controller: number
-  readonly node: string
-  readonly isReady: boolean
-  /** Its name and cause, if it fails or has been unready for longer than a start takes. */
-  readonly failure: string | undefined
+export interface ChangedNode {
+  readonly name: string
+  readonly uid: string
+  /** When its command began, or when its turn ended if that has succeeded. */
+  readonly changedAt: number
+  readonly hasSucceeded: boolean
+  /** Set if a run of this change has found that the command has probably broken it. */
+  readonly isSuspect: boolean
+  /** Set if another change has gone wrong on it since, which may be why it is out of order. */
+  readonly hasFailedOtherwise: boolean
+  /** Since when it has not been Ready. It is undefined for a Ready node. */
+  readonly downSince: number | undefined
+  /** When it became Ready again, unless a turn explains that. */
+  readonly backAt: number | undefined
+  /** Set if it has booted since the last turn of any change. It may have been rolled back. */
+  readonly hasRebooted: boolean
 }
 
-export function summarizePod(pod: TrimmedPod, now: number): PodSummary | undefined {
-  if (!controllerKey(pod) || isFinished(pod) || isRunningJob(pod)) return undefined
-  const isReady = !isUnready(pod, now)
-  const cause = isReady ? undefined : (failureOf(pod, now) ?? (isStarting(pod, now) ? undefined : 'not Ready'))
-  const node = pod.spec?.nodeName ?? ''
+interface Source {
+  readonly change: string
+  readonly mark: RoundMark
+  /** The change's unfinished run. It knows the commands of a process that was killed before it could write a receipt. */
+  readonly record: RunRecord | undefined
+  readonly now: number
+}
+
+type Turn = Pick<ChangedNode, 'changedAt' | 'hasSucceeded'>
+
+function turnInRecord({ mark, record }: Source, node: Node): Turn | undefined {
+  const command = record?.commands.get(node.metadata.name)
+  if (!hasBegun(command) || isFinished(command) || !isSameCommand(command.digest, mark.digest)) return undefined
+  const changedAt = momentOf(command.startedAt, 0)
+  const isSameNode = record?.options.recreates || (command.nodeId ?? idOf(node)) === idOf(node)
+  return isSameNode && changedAt >= momentOf(mark.startedAt, 0) ? { changedAt, hasSucceeded: false } : undefined
+}
+
+function turnInReceipt({ change, mark }: Source, node: Node): Turn | undefined {
+  const { digest, round, outcome, time, begunAt } = receiptFor(node, change) ?? {}
+  if (!isSameCommand(digest, mark.digest) || (round !== mark.number && !mark.isCarriedOver)) return undefined
+  if (outcome === 'Succeeded' || outcome === 'Assumed') return { changedAt: momentOf(time, 0), hasSucceeded: true }
+  const isChanged = begunAt !== undefined || outcome === 'Suspect' || outcome === 'Unknown'
+  return isChanged ? { changedAt: momentOf(begunAt, 0), hasSucceeded: false } : undefined
+}
+
+/** The time of a condition has whole seconds. */
+const ROUNDING_MS = 1_000
+
+function readinessOf(node: Node, now: number): Pick<ChangedNode, 'downSince' | 'backAt'> {
+  const since = findCondition(node.status?.conditions, 'Ready')?.lastTransitionTime
+  if (!hasReadyCondition(node)) return { downSince: Math.min(now, momentOf(since, now)), backAt: undefined }
+  const at = momentOf(since, 0)
+  // A time that lies ahead comes from a node with a wrong clock, and would count as news again and again.
+  const isNews = at > momentOf(lastTurnOf(node)?.time, 0) && at <= now
+  return { downSince: undefined, backAt: isNews ? at : undefined }
+}
+
+function changedNode(source: Source, node: Node, turn: Turn): ChangedNode {
+  const { change = '', outcome, command } = lastTurnOf(node) ?? {}
+  const isOwn = isSameChange(change, source.change)
+  const { finalBootId = currentBootId(node) } = (outcome === 'Succeeded' && command) || {}
   return {
-    controller: fnv1a32(controllerKey(pod)),
-    node,
-    isReady,
-    failure: cause && `${podName(pod)} (${cause}) on ${node}`,
+    name: node.metadata.name,
+    uid: node.metadata.uid,
+    ...turn,
+    ...readinessOf(node, source.now),
+    isSuspect: receiptFor(node, source.change)?.outcome === 'Suspect' || (isOwn && isSuspectOfRun(node)),
+    hasFailedOtherwise: !isOwn && turn.hasSucceeded && (outcome !== 'Succeeded' || isSuspectOfRun(node)),
+    hasRebooted: turn.hasSucceeded && finalBootId !== currentBootId(node),
   }
 }
 
-/** A mark has to stay small, so a larger cluster is judged by a sample of its workloads. */
-const MAX_STEADY = 3_000
-
-export function steadyControllers(pods: readonly PodSummary[]): number[] {
-  const unsteady = new Set(pods.flatMap(({ controller, isReady }) => (isReady ? [] : controller)))
-  return [...new Set(pods.map(({ controller }) => controller)).difference(unsteady)].slice(0, MAX_STEADY)
+/** A node that an autoscaler or a termination handler is removing is left out, and so is one that was down before its command. */
+export function changedNodes(source: Source, nodes: readonly Node[]): ChangedNode[] {
+  return nodes.flatMap((node) => {
+    const turn = isLeaving(node.spec) ? undefined : (turnInRecord(source, node) ?? turnInReceipt(source, node))
+    const changed = turn && changedNode(source, node, turn)
+    const wasDown = changed?.downSince !== undefined && changed.downSince + ROUNDING_MS < changed.changedAt
+    return changed === undefined || (wasDown && !changed.hasSucceeded) ? [] : changed
+  })
 }
 
-/**
- * Returns what is wrong with the nodes that the round has changed. A new revision of a workload has a new controller, and
- * so holds nothing. Nor does a workload that also fails on a node without the change.
- */
-export function problemOfChangedNodes(
-  change: string,
-  mark: RoundMark,
-  nodes: readonly Node[],
-  pods: readonly PodSummary[],
-): string | undefined {
-  const overwritten = nodes.filter((node) => {
+/** Returns the nodes that another process has given another command since the round reached the cluster with this one. */
+export const overwrittenNodes = ({ change, mark }: Source, nodes: readonly Node[]): Node[] =>
+  nodes.filter((node) => {
     const { digest, round, time = '', outcome } = receiptFor(node, change) ?? {}
-    return (
-      round === mark.number && outcome === 'Succeeded' && !isSameCommand(digest, mark.digest) && time > mark.startedAt
-    )
+    const isOther = round === mark.number && outcome === 'Succeeded' && !isSameCommand(digest, mark.digest)
+    return isOther && time > mark.startedAt
   })
-  if (overwritten.length > 0)
-    return `${named(overwritten.map(({ metadata }) => metadata))} got another command after this one`
-  const changed = nodes.filter((node) => {
-    const { digest, round, outcome } = receiptFor(node, change) ?? {}
-    const isOfRound = round === mark.number || (mark.isCarriedOver && isSameCommand(digest, mark.digest))
-    const hasIt = outcome === 'Succeeded' || outcome === 'Assumed' || isSuspectOfRun(node)
-    return isOfRound && hasIt && !mark.skipped?.includes(node.metadata.name) && !isBeingRemoved(node.spec)
-  })
-  const suspects = changed.filter(isSuspectOfRun).map(({ metadata }) => metadata)
-  if (suspects.length > 0) return `the change has probably broken ${named(suspects)}`
-  const down = changed.filter((node) => !hasReadyCondition(node)).map(({ metadata }) => metadata)
-  if (down.length > 0) return `${named(down)} went down after the change`
-  const names = new Set(changed.map(({ metadata }) => metadata.name))
-  const steady = new Set(mark.steady)
-  const failing = pods.filter(({ controller, failure }) => failure !== undefined && steady.has(controller))
-  const victims = [...Map.groupBy(failing, ({ controller }) => controller).values()]
-    .filter((same) => same.every(({ node }) => names.has(node)))
-    .flatMap((same) => same.flatMap(({ failure }) => failure ?? []))
-  return victims.length === 0 ? undefined : `pods fail on changed nodes: ${someOf(victims)}`
-}

@@ -1,38 +1,36 @@
 /**
  * Decides what a round does next, from what its clusters hold:
  *
- * 1. It ends if a cluster has failed, if a problem of a finished one has lasted, or if somebody has cancelled or overtaken it.
- * 2. The present wave is the first one with a cluster that has not passed. Only clusters of that wave begin.
+ * 1. It stops if its command is rejected, if a cluster has failed, or if the trouble of a finished one has lasted.
+ * 2. The present wave is the first one with a cluster that has not passed. Only clusters of that wave begin, and only with an approval if it needs one.
  * 3. There, a cluster without due nodes is marked as finished, and the others get a run, `maxClusters` at a time.
  * 4. A finished cluster without a proof gets one more run, if a later wave has due nodes.
- * 5. A failure, a freeze of a cluster that has begun, and a problem of a finished cluster hold every further node.
+ * 5. A failure, a freeze of a cluster that has begun, and trouble in a finished cluster hold every further node.
  */
 
 import { formatDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
+import { asTyped } from '../../../base/shell-quoted.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
-import { isSameCommand } from '../command-digest.ts'
-import { RunError } from '../maintain-request.ts'
-import type { Round } from './round.ts'
-import { hasReached, isFinishedIn, type RoundMark } from './round-mark.ts'
-
-export interface Wave {
-  readonly contexts: readonly string[]
-  readonly bakeMs: number
-  readonly maxClusters: number
-  readonly requireProof: boolean
-}
-
-/** Something that holds the round. It ends the round only once it `hasLasted`, because a single reading may be a fluke. */
-export interface Trouble {
-  readonly message: string
-  readonly hasLasted: boolean
-  /** Set if it is only that the first reading is missing. */
-  readonly isPending?: true
-}
+import type { RunError } from '../maintain-request.ts'
+import { approvalOf, type Decisions, rejectionOf } from './decisions.ts'
+import type { Trouble } from './judge-cluster.ts'
+import type { Round, Wave } from './round.ts'
+import {
+  closedGateError,
+  failedRunError,
+  rejectedError,
+  silentError,
+  troubleError,
+  unprovenError,
+  voidError,
+  type Wording,
+} from './round-errors.ts'
+import { countsFor, hasReached, isFinishedIn, type RoundMark } from './round-mark.ts'
 
 export interface ClusterState {
   readonly context: string
+  readonly id?: string | undefined
   /** The time by the cluster's own clock, with which its mark's times are compared. */
   readonly now: number
   /** Set while the cluster does not answer. The other fields are then those of its last answer. */
@@ -47,21 +45,26 @@ export interface ClusterState {
   readonly failure?: string | undefined
   /** Set if that failure is from before this process, which then gives the cluster one more run. */
   readonly isRetried?: boolean
-  /** What is wrong with a finished cluster now. It is null if all is well, and undefined until that is known. */
+  /** What is wrong with a cluster that the round has reached. It is null if all is well, and undefined until that is known. */
   readonly problem?: Trouble | null | undefined
-  /** How many runs this process has started there. */
+  /** Set if its proof has become void a second time since this process began. */
+  readonly isVoidAgain?: boolean
+  /** How many runs this process has started there since the cluster last lost its proof. */
   readonly runs: number
   /** Set if one of them has changed a node and looked for a proof. Another run would find none either. */
   readonly hasSoughtProof?: boolean
 }
 
-export interface RoundObserved {
+export interface RoundObserved extends Wording {
   readonly round: Round
+  readonly decisions: Decisions
   readonly waves: readonly Wave[]
   readonly clusters: readonly ClusterState[]
   /** The only cluster that may get a run. */
   readonly only?: string | undefined
   readonly skipsGate?: boolean | undefined
+  /** Set if the user has named nodes of that cluster with `--retry`. Those get even a rejected command. */
+  readonly retries?: boolean
 }
 
 export interface Start {
@@ -73,7 +76,7 @@ export interface Start {
 }
 
 export interface Wait {
-  readonly kind: 'Work' | 'Check' | 'Bake' | 'Freeze' | 'Trouble' | 'Failure'
+  readonly kind: 'Work' | 'Check' | 'Bake' | 'Approval' | 'Freeze' | 'Silence' | 'Trouble' | 'Failure'
   readonly message: string
 }
 
@@ -103,18 +106,17 @@ const hasDueAfter = (members: readonly Member[], index: number): boolean =>
   members.some((one) => one.index > index && !one.isFinished && one.isDue)
 
 /** A wave that needs no moved pod still needs a node on which the command has succeeded, which is when its bake time begins. */
-export function lacksProof({ wave, mark }: Pick<Member, 'wave' | 'mark'>, round: Round): boolean {
-  const counts =
-    mark !== undefined && isSameCommand(mark.digest, round.digest) && (hasReached(mark, round) || round.isAppliedOnce)
-  return !counts || (wave.requireProof ? mark.provenAt : mark.bakesFrom) === undefined
-}
+export const lacksProof = ({ wave, mark }: Pick<Member, 'wave' | 'mark'>, round: Round): boolean =>
+  mark === undefined || !countsFor(mark, round) || (wave.requireProof ? mark.provenAt : mark.bakesFrom) === undefined
 
-const waitFor = ({ message, isPending }: Trouble): Wait => ({ kind: isPending ? 'Check' : 'Trouble', message })
+const silenceOf = ({ context, silence }: Member): Wait | undefined =>
+  silence && { kind: 'Silence', message: `${context} does not answer: ${silence.message}` }
 
-function troubleOf({ context, silence, problem }: Member): Trouble | undefined {
-  if (silence !== undefined) return { ...silence, message: `${context} does not answer: ${silence.message}` }
-  if (problem === undefined) return { message: `${context} has yet to be checked`, hasLasted: false, isPending: true }
-  return problem === null ? undefined : { ...problem, message: `${context} is not healthy: ${problem.message}` }
+function troubleOf(member: Member): Wait | undefined {
+  const { context, silence, problem } = member
+  if (silence) return silenceOf(member)
+  if (problem === undefined) return { kind: 'Check', message: `${context} has yet to be checked` }
+  return problem === null ? undefined : { kind: 'Trouble', message: `${context} is not healthy: ${problem.message}` }
 }
 
 /** Returns the finished clusters whose health a cluster of this wave depends on. One of its own wave may be unreachable. */
@@ -138,7 +140,7 @@ function holdOn(observed: RoundObserved, members: readonly Member[], member: Mem
   const [trouble] = watchedFor(members, member)
     .filter(isKnown)
     .flatMap((one) => troubleOf(one) ?? [])
-  return trouble && waitFor(trouble)
+  return trouble
 }
 
 /** Returns why no further node may begin in a cluster whose run is at work. */
@@ -148,27 +150,24 @@ export function holdOf(observed: RoundObserved, context: string): string | undef
   return member && !observed.skipsGate ? holdOn(observed, members, member)?.message : undefined
 }
 
-const REPEAT = 'then repeat your command line'
+/** Returns the error for a rejected command, unless the run of the nodes that the user has named is still to come. */
+function rejectionStop(observed: RoundObserved, members: readonly Member[]): RunError | undefined {
+  const rejection = rejectionOf(observed.decisions, observed.round)
+  const isRepair = observed.retries && members.some(({ context, runs }) => context === observed.only && runs === 0)
+  return rejection && !isRepair ? rejectedError(rejection, observed) : undefined
+}
 
-function stopOf({ only }: RoundObserved, members: readonly Member[]): RunError | undefined {
+function stopOf(observed: RoundObserved, members: readonly Member[]): RunError | undefined {
+  const { only } = observed
   const inScope = members.filter(({ context }) => context === (only ?? context))
   const failed = inScope.find(({ failure, isRetried, isWorking }) => failure !== undefined && !isRetried && !isWorking)
-  if (failed)
-    return new RunError('Failed', `the run in ${failed.context} has failed`, {
-      why: failed.failure,
-      fix: `see \`kobe node status --context ${failed.context}\`, and remove the cause; ${REPEAT}`,
-      isUnfinished: true,
-    })
+  if (failed) return failedRunError(failed.context, failed.failure)
+  const voided = members.find(({ isVoidAgain }) => isVoidAgain)
+  if (voided) return voidError(voided.context, voided.index + 1, voided.mark)
   const needed = inScope.filter((one) => (!one.isFinished && one.isDue) || (only !== undefined && one.runs === 0))
-  const sick = needed.flatMap((one) => watchedFor(members, one)).find((one) => troubleOf(one)?.hasLasted)
-  return (
-    sick &&
-    new RunError(sick.silence ? 'Lost' : 'Failed', 'no further node gets the change', {
-      why: troubleOf(sick)?.message,
-      fix: `repair ${sick.context}; ${REPEAT}, or give the round up with --abort`,
-      isUnfinished: true,
-    })
-  )
+  const sick = needed.flatMap((one) => watchedFor(members, one)).find((one) => (one.silence ?? one.problem)?.hasLasted)
+  if (sick?.silence) return silentError(sick.context, sick.silence.message)
+  return sick?.problem ? troubleError(sick.context, sick.problem, observed) : undefined
 }
 
 /** Returns what a finished cluster still lacks before a later wave may begin, apart from a proof. */
@@ -176,7 +175,7 @@ function waitOfFinished(member: Member): Wait | undefined {
   const { context, mark, wave, now } = member
   const until = mark ? bakedAt(mark, wave) : 0
   const trouble = troubleOf(member)
-  if (trouble !== undefined && (!trouble.isPending || now >= until)) return waitFor(trouble)
+  if (trouble !== undefined && (trouble.kind !== 'Check' || now >= until)) return trouble
   if (now >= until) return undefined
   return {
     kind: 'Bake',
@@ -198,38 +197,37 @@ function startOf({ round }: RoundObserved, members: readonly Member[], member: M
 /** The first run may only finish what an earlier process has begun, so a second one may be needed for the proof. */
 const MAX_RUNS = 2
 
-function unproven({ context, index, mark }: Member): RunError {
-  if (mark?.bakesFrom === undefined)
-    return new RunError('Failed', `the command has succeeded on no node in ${context}`, {
-      why: 'each of its nodes is skipped, blocked or not selected, so a later wave would get an untested command',
-      fix: `let one of its nodes get the command; ${REPEAT}`,
-      isUnfinished: true,
-    })
-  return new RunError('Failed', `the change cannot be proven in ${context}`, {
-    why: 'no pod that Kobe moved has run on a changed node there, so a later wave would get an untested command',
-    fix: `run a replicated workload on two or more of its workers, or set \`requireProof: false\` for wave ${index + 1}`,
-    isUnfinished: true,
-  })
+function approvalFor({ decisions, round, skipsGate, approveLine }: RoundObserved, member: Member): Wait | undefined {
+  if (!member.wave.needsApproval || skipsGate || approvalOf(decisions, round, member)) return undefined
+  const { context } = member
+  return {
+    kind: 'Approval',
+    message: `${context} needs an approval: run \`${approveLine} --context ${asTyped(context)}\``,
+  }
 }
-
-const silent = (member: Member): RunError =>
-  new RunError('Lost', `${member.context} does not answer`, {
-    why: member.silence?.message,
-    fix: `check the connection with \`kubectl --context ${member.context} get nodes\`; ${REPEAT}`,
-    isUnfinished: true,
-  })
 
 /** Returns what keeps a cluster of the present wave from passing, if that is not the lack of a run. */
 function obstacleOf(observed: RoundObserved, members: readonly Member[], member: Member): Wait | undefined {
-  const { context, silence, freeze, isWorking, isFinished } = member
+  const { context, silence, freeze, isWorking, isFinished, problem, mark } = member
   if (isWorking) return { kind: 'Work', message: `${context} is being changed` }
-  if (silence) return { kind: 'Trouble', message: `${context} does not answer: ${silence.message}` }
+  if (silence) return silenceOf(member)
   if (isFinished && !lacksProof(member, observed.round)) return waitOfFinished(member)
+  // What has become of the nodes that an earlier process has changed may reject the command.
+  if (hasReached(mark, observed.round) && problem === undefined) return troubleOf(member)
   if (freeze !== undefined) return { kind: 'Freeze', message: `${context} is ${freeze}` }
-  return holdOn(observed, members, member)
+  return holdOn(observed, members, member) ?? approvalFor(observed, member)
 }
 
-const PRECEDENCE: readonly Wait['kind'][] = ['Work', 'Trouble', 'Freeze', 'Bake', 'Check', 'Failure']
+const PRECEDENCE: readonly Wait['kind'][] = [
+  'Work',
+  'Trouble',
+  'Silence',
+  'Freeze',
+  'Bake',
+  'Check',
+  'Failure',
+  'Approval',
+]
 
 /** A cluster that has failed goes first and alone, because the others would get a command that is still in doubt. */
 function inOrderOfStart({ only, round }: RoundObserved, ready: readonly Member[]): Member[] {
@@ -245,22 +243,18 @@ function planWave(observed: RoundObserved, members: readonly Member[], open: rea
   const obstacles = new Map(open.map((one) => [one, obstacleOf(observed, members, one)]))
   const ready = open.filter((one) => obstacles.get(one) === undefined)
   const spent = ready.find((one) => one.isFinished && (one.hasSoughtProof || one.runs >= (one.isDue ? MAX_RUNS : 1)))
-  if (spent) return { stop: unproven(spent) }
+  if (spent) return { stop: unprovenError(spent.context, spent.index + 1, spent.mark) }
   const places = (open[0]?.wave.maxClusters ?? 0) - open.filter(({ isWorking }) => isWorking).length
   const next = inOrderOfStart(observed, ready).slice(0, Math.max(0, places))
   if (next.length > 0) return { start: next.map((one) => startOf(observed, members, one)) }
   const waits = [...obstacles.values()].flatMap((wait) => wait ?? [])
   const [wait] = waits.toSorted((a, b) => PRECEDENCE.indexOf(a.kind) - PRECEDENCE.indexOf(b.kind))
   const lost = wait?.kind === 'Work' ? undefined : open.find(({ silence }) => silence?.hasLasted)
-  if (lost) return { stop: silent(lost) }
-  return wait && (ready.length === 0 || observed.only === undefined) ? { wait } : { stop: closedGate(ready) }
+  if (lost) return { stop: silentError(lost.context, lost.silence?.message) }
+  return wait && (ready.length === 0 || observed.only === undefined)
+    ? { wait }
+    : { stop: closedGateError(ready.map(({ context }) => context)) }
 }
-
-const closedGate = (lacking: readonly Member[]): RunError =>
-  new RunError('Refused', 'an earlier wave has not passed', {
-    why: `${lacking.map(({ context }) => context).join(', ')} must finish and prove this command first`,
-    fix: 'run the line without --context, or add --skip-gate to go on without that',
-  })
 
 /** A cluster that the user has named gets a run even if it is finished, so that they can decide about a node that it has set aside. */
 function planOnly(
@@ -281,7 +275,7 @@ function planOnly(
 export function planRound(observed: RoundObserved): RoundPlan {
   const members = membersOf(observed)
   const only = members.find(({ context }) => context === observed.only)
-  const stop = stopOf(observed, observed.skipsGate && only ? [only] : members)
+  const stop = rejectionStop(observed, members) ?? stopOf(observed, observed.skipsGate && only ? [only] : members)
   if (stop) return { stop }
   // The named cluster may change nodes although the plan has found none due, so the gate has to count it as due.
   const counted = members.map((one) =>
@@ -291,4 +285,14 @@ export function planRound(observed: RoundObserved): RoundPlan {
   const open = unpassed.filter(({ index }) => index === unpassed[0]?.index)
   if (only !== undefined) return planOnly(observed, members, only, open)
   return open.length === 0 ? { isDone: true } : planWave(observed, members, open)
+}
+
+/** Returns what the round waits for, if that is nothing but a cluster that does not answer, a freeze or an approval. */
+export function waitForOthers(observed: RoundObserved): string | undefined {
+  const clusters = observed.clusters.map((one) => ({
+    ...one,
+    silence: one.silence && { ...one.silence, hasLasted: false },
+  }))
+  const { wait } = planRound({ ...observed, clusters, only: undefined, skipsGate: false })
+  return wait && ['Silence', 'Freeze', 'Approval'].includes(wait.kind) ? wait.message : undefined
 }

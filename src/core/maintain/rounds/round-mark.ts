@@ -13,27 +13,61 @@ import { type Account, leftNodes } from '../account.ts'
 import { isSameCommand } from '../command-digest.ts'
 import { setAsideNodes } from '../failures.ts'
 import { isFinished, isProven, type RunRecord } from '../record.ts'
-import type { Round } from './round.ts'
+import { MAX_STEADY } from './failing-workloads.ts'
+import { isSameCluster, type Round } from './round.ts'
 
-export interface RoundMark extends Omit<Round, 'isAppliedOnce'> {
+/** What is wrong with a cluster. It is stored as soon as it is seen, because the process may end before the trouble does. */
+export interface StoredTrouble {
+  readonly kind: 'Nodes' | 'Pods' | 'Check'
+  readonly since: string
+  readonly message: string
+  /** Set if it counts as lasting although little time has passed, as after several failed checks. */
+  readonly hasLasted?: true
+  /** The changed nodes that are down, or on which the pods fail, and digests of those pods' workloads. */
+  readonly nodes: readonly { readonly name: string; readonly uid: string; readonly downSince?: string }[]
+  readonly workloads: readonly number[]
+  /** How many changed nodes the cluster had when the trouble began. */
+  readonly changed: number
+}
+
+/** Release 0.10.0 stored neither `baseDigest` nor `roundStart`. */
+export interface RoundMark
+  extends Omit<Round, 'isAppliedOnce' | 'baseDigest' | 'roundStart'>,
+    Partial<Pick<Round, 'baseDigest' | 'roundStart'>> {
   /** When the round reached the cluster with this command. */
   readonly startedAt: string
   /** Set once only blocked, set-aside or excluded nodes remain. */
   readonly isFinished?: true
   readonly provenAt?: string
-  /** When the bake time began. It is absent while no node is changed. */
+  /** When the bake time began. It is absent while no node is changed, and while the proof has to be repeated. */
   readonly bakesFrom?: string
   /** Set if the proof and the bake time are those of an earlier round. */
   readonly isCarriedOver?: true
-  /** The first nodes that are left, and all that the user has skipped. */
+  /** Set once a later wave has begun. The proof and the bake time then stay as they are. */
+  readonly isPassed?: true
+  /** The first nodes that are left. */
   readonly left?: readonly NodeAccount[]
-  readonly skipped?: readonly string[]
-  /** Digests of the controllers whose pods were all Ready when the cluster was finished. Only those can be the change's victims. */
+  /** Digests of the controllers whose pods were all Ready before or after a run. Only those can be the change's victims. */
   readonly steady?: readonly number[]
+  /** How many nodes the command has changed, including those that are gone since. */
+  readonly changed?: number
+  readonly trouble?: StoredTrouble
+  /** How often the bake time has begun anew, how often the proof was void, and the last cause of either. */
+  readonly restarts?: number
+  readonly voids?: number
+  readonly setback?: string
+  /** Only a command that begins after this time can bring a new proof. */
+  readonly provesFrom?: string
+  /** The nodes that get the command again, because they may have been rolled back. */
+  readonly repeats?: readonly string[]
+  /** The last rejection whose approval the mark has taken into account. */
+  readonly approvedRejection?: string
+  /** When a process last watched the cluster, and which. A process that ends removes its name. */
   readonly watchedUntil?: string
+  readonly watchedBy?: string
   /** The last `kobe node cancel --file`. It ends the processes that were waiting at that time. */
   readonly cancel?: { readonly id: string; readonly requestedBy: string }
-  readonly ended?: 'Finished' | 'Aborted'
+  readonly ended?: 'Finished' | 'Aborted' | 'Expired'
 }
 
 export interface LatestRound extends Pick<Round, 'number' | 'edition'> {
@@ -61,19 +95,37 @@ export function roundToWorkOn(
   return isEdited ? { number, edition: edition + 1 } : { number: ended ? number + 1 : number, edition }
 }
 
-/** Returns the round with the scripts that it has had last. A command that only looks at a round does not need the scripts themselves. */
-export function withStoredDigest(round: Round, marks: readonly RoundMark[]): Round {
-  const own = marks.filter((mark) => hasReached(mark, round))
-  const { digest } = own.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt)).at(-1) ?? round
-  return { ...round, digest }
+const byStart = (a: RoundMark, b: RoundMark): number => byAge(a, b) || a.startedAt.localeCompare(b.startedAt)
+
+/** Returns the latest round as its clusters have stored it. A command that only looks at a round, or gives it up, needs no script. */
+export function storedRound(marks: readonly RoundMark[], isAppliedOnce: boolean): Round | undefined {
+  const last = marks.toSorted(byStart).at(-1)
+  if (last === undefined) return undefined
+  const { number, edition, digest, baseDigest = digest, selection, startedAt } = last
+  return withRoundStart({ number, edition, digest, baseDigest, selection, isAppliedOnce, roundStart: startedAt }, marks)
 }
 
-/** Returns the contexts of the unfinished round that the file no longer has. Another machine may have other names for the same clusters. */
+/**
+ * Returns the round with the start that its clusters have stored. A further round of a change that is applied once keeps
+ * the start of the one before, and so does one that `keepsProofs`.
+ */
+export function withRoundStart(round: Round, marks: readonly RoundMark[], keepsProofs = false): Round {
+  const own = marks.filter((mark) => hasReached(mark, round))
+  const same = marks.filter(({ digest }) => (round.isAppliedOnce || keepsProofs) && isSameCommand(digest, round.digest))
+  const former = same.filter(({ number }) => number === Math.max(...same.map((one) => one.number)))
+  const source = own.length > 0 ? own : former
+  const stored = source.flatMap(({ roundStart }) => roundStart ?? [])
+  const [roundStart = round.roundStart] = (
+    stored.length > 0 ? stored : source.flatMap(({ startedAt }) => startedAt || [])
+  ).sort()
+  return { ...round, roundStart }
+}
+
+/** Returns the contexts of the unfinished round that the file no longer has. */
 export function droppedClusters(marks: readonly RoundMark[], { number, clusters = [] }: Round): string[] {
   const former = marks.flatMap((mark) => (mark.number === number ? (mark.clusters ?? []) : []))
-  const isKept = ({ context, id }: (typeof former)[number]): boolean =>
-    clusters.some((one) => one.context === context || (id !== undefined && one.id === id))
-  return [...new Set(former.filter((one) => !isKept(one)).map(({ context }) => context))]
+  const dropped = former.filter((one) => !clusters.some((other) => isSameCluster(one, other)))
+  return [...new Set(dropped.map(({ context }) => context))]
 }
 
 export const hasReached = (mark: RoundMark | undefined, { number, digest }: Round): boolean =>
@@ -82,16 +134,53 @@ export const hasReached = (mark: RoundMark | undefined, { number, digest }: Roun
 export const isFinishedIn = (mark: RoundMark | undefined, round: Round): boolean =>
   hasReached(mark, round) && mark?.isFinished === true && mark.selection === round.selection
 
-/** Returns the mark with which the round reaches the cluster, or goes on there. */
-export function markOfRound(mark: RoundMark | undefined, round: Round, now: number): RoundMark {
-  const { isAppliedOnce, ...own } = round
+/** Whether the proof and the bake time in the mark count for the round. */
+export const countsFor = (mark: RoundMark, round: Round): boolean =>
+  hasReached(mark, round) ||
+  (isSameCommand(mark.digest, round.digest) &&
+    mark.isFinished === true &&
+    (mark.roundStart === undefined ? round.isAppliedOnce : mark.roundStart === round.roundStart))
+
+/** Whether the round has begun to change the cluster, and has not merely found no due node there. */
+export const hasBegunIn = (mark: RoundMark | undefined, round: Round): boolean =>
+  mark !== undefined && countsFor(mark, round) && (!mark.isFinished || (mark.bakesFrom ?? mark.changed) !== undefined)
+
+/** Whether a process that began the round sooner has given it another start. */
+export const hasEarlierStart = (mark: RoundMark | undefined, round: Round): boolean =>
+  hasReached(mark, round) && (mark?.roundStart ?? round.roundStart) < round.roundStart
+
+/** Returns the mark with which the round reaches the cluster, or goes on there. `steady` are the controllers that are sound now. */
+export function markOfRound(
+  mark: RoundMark | undefined,
+  round: Round,
+  now: number,
+  steady: readonly number[] = [],
+): RoundMark {
+  const { isAppliedOnce: _ofTheLine, ...own } = round
+  const known = (kept: RoundMark | undefined) => ({
+    steady: [...new Set([...(kept?.steady ?? []), ...steady])].slice(0, MAX_STEADY),
+  })
   if (mark && hasReached(mark, round))
-    return omitUndefined<RoundMark>({ ...mark, ...own, isFinished: isFinishedIn(mark, round) || undefined })
+    return omitUndefined<RoundMark>({
+      ...mark,
+      ...own,
+      ...known(mark),
+      isFinished: isFinishedIn(mark, round) || undefined,
+    })
   const fresh = omitUndefined<RoundMark>({ ...own, startedAt: formatTimestamp(now), cancel: mark?.cancel })
-  if (!isAppliedOnce || !isSameCommand(mark?.digest, round.digest) || !mark?.isFinished || mark.bakesFrom === undefined)
-    return fresh
-  const { provenAt, bakesFrom, steady, skipped } = mark
-  return omitUndefined<RoundMark>({ ...fresh, provenAt, bakesFrom, steady, skipped, isCarriedOver: true })
+  // The workloads that an earlier command has broken have to recover before the next one passes.
+  if (mark?.bakesFrom === undefined || !countsFor(mark, round)) return { ...fresh, ...known(mark?.trouble && mark) }
+  const { provenAt, bakesFrom, changed, trouble, isPassed } = mark
+  return omitUndefined<RoundMark>({
+    ...fresh,
+    ...known(mark),
+    provenAt,
+    bakesFrom,
+    changed,
+    trouble,
+    isPassed,
+    isCarriedOver: true,
+  })
 }
 
 /** The failures of an operation that say nothing against the change, if the nodes that are left are all blocked or set aside. */
@@ -130,7 +219,7 @@ export function markAfterRun(mark: RoundMark, record: RunRecord, account: Accoun
     (command) =>
       isFinished(command) &&
       isSameCommand(command.digest, mark.digest) &&
-      momentOf(command.startedAt, 0) >= momentOf(mark.startedAt, 0),
+      momentOf(command.startedAt, 0) >= momentOf(mark.provesFrom ?? mark.startedAt, 0),
   )
   const isSound = account.nodes.every(({ outcome }) => outcome !== 'Suspect')
   const isNewProof = mark.provenAt === undefined && own.some((command) => isProven(record, command))
@@ -138,11 +227,11 @@ export function markAfterRun(mark: RoundMark, record: RunRecord, account: Accoun
   const time = formatTimestamp(now)
   return omitUndefined<RoundMark>({
     ...mark,
-    isFinished: hasFinishedCluster(record, account) || undefined,
+    ...(hasFinishedCluster(record, account) ? { isFinished: true, repeats: undefined } : { isFinished: undefined }),
+    changed: Math.max(mark.changed ?? 0, own.length) || undefined,
     provenAt: isSound ? (isNewProof ? time : mark.provenAt) : undefined,
     bakesFrom: bakesAnew ? time : mark.bakesFrom,
     left: leftNodes(account).slice(0, MAX_LEFT),
-    skipped: [...new Set([...(mark.skipped ?? []), ...(record.options.skip ?? [])])],
     watchedUntil: time,
   })
 }

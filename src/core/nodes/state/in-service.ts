@@ -34,6 +34,10 @@ const REMOVAL_TAINTS: readonly string[] = [
 export const isBeingRemoved = (node: { readonly taints?: readonly Taint[] | undefined } | undefined): boolean =>
   node?.taints?.some(({ key }) => REMOVAL_TAINTS.includes(key)) === true
 
+/** Returns true if an autoscaler or a termination handler is about to take the node down. A mere candidate for removal does not count. */
+export const isLeaving = (node: { readonly taints?: readonly Taint[] | undefined } | undefined): boolean =>
+  node?.taints?.some(({ key, effect }) => effect !== 'PreferNoSchedule' && LEAVING_TAINT.test(key)) === true
+
 export interface Barrier extends Taint {
   /** The node condition from which this taint is inferred, if any. */
   readonly condition?: string

@@ -5,7 +5,7 @@ import { closest } from '../../../../base/closest.ts'
 import { isRecord } from '../../../../base/is-record.ts'
 import { type FieldPath, type ParsedFile, readUserFile } from '../../../../client/user-file.ts'
 import { parseYaml, valueAsWritten } from '../../../../client/user-yaml.ts'
-import type { Wave } from '../../../../core/maintain/rounds/plan-round.ts'
+import type { Wave } from '../../../../core/maintain/rounds/round.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -101,7 +101,7 @@ function waveAt(file: WrittenFile, path: FieldPath, wave: unknown): Wave {
   if (!isRecord(wave))
     throw file.mistake(path, 'must be a mapping of fields', 'write it like {contexts: [dev], bakeTime: 12h}')
   requireKnown(file, path, wave, Object.keys(WAVE_KEYS))
-  const { contexts, bakeTime = '0s', maxClusters = 1, requireProof = true } = wave
+  const { contexts, bakeTime = '0s', maxClusters = 1, requireProof = true, approval = false } = wave
   if (typeof maxClusters !== 'number' || !Number.isInteger(maxClusters) || maxClusters < 1)
     throw file.mistake([...path, 'maxClusters'], 'must be a whole number from 1 on')
   return {
@@ -110,6 +110,7 @@ function waveAt(file: WrittenFile, path: FieldPath, wave: unknown): Wave {
     ),
     bakeMs: durationMs(textAt(file, [...path, 'bakeTime'], bakeTime, 'duration')) ?? 0,
     maxClusters,
+    needsApproval: flagAt(file, [...path, 'approval'], approval),
     requireProof: flagAt(file, [...path, 'requireProof'], requireProof),
   }
 }
@@ -127,6 +128,12 @@ function wavesOf(file: WrittenFile): Wave[] | undefined {
   const all = listAt(file, ['waves'], waves, '[{contexts: [dev]}, {contexts: [prod]}]').map((wave, at) =>
     waveAt(file, ['waves', at], wave),
   )
+  if (all[0]?.needsApproval)
+    throw file.mistake(
+      ['waves', 0, 'approval'],
+      'cannot be set for the first wave, which has no evidence to approve',
+      'move it to a later wave',
+    )
   if (all.flatMap(({ contexts }) => contexts).length > MAX_CLUSTERS)
     throw file.mistake(['waves'], `has more than ${MAX_CLUSTERS} clusters`, 'split the file')
   return all

@@ -59,6 +59,10 @@ export const WAVE_KEYS = {
     description: 'how long these clusters must have had the change before a later wave begins (default: 0s)',
   },
   maxClusters: { type: 'integer', minimum: 1, description: 'how many of them are changed at a time (default: 1)' },
+  approval: {
+    type: 'boolean',
+    description: 'whether this wave waits for `kobe node approve` in each round (default: false)',
+  },
   requireProof: {
     type: 'boolean',
     description:

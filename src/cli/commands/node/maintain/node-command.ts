@@ -7,6 +7,7 @@ import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
 import { processEnv } from '../../../../config.ts'
 import type { CommandOutcome } from '../../../../core/maintain/record.ts'
+import { ROUND_START } from '../../../../core/maintain/rounds/round.ts'
 import { type CommandValues, valuesProblem, variablesOf, withValues } from '../../../../core/maintain/targets.ts'
 import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import { systemClock } from '../../../../kube/clock.ts'
@@ -133,21 +134,27 @@ async function runWithOutput(
   return outcome
 }
 
+const expanded = ({ command, values, cluster, roundStart = ROUND_START }: NodeCommand): string[] =>
+  (values ? withValues(command, values) : command).map((word) =>
+    word.replaceAll(ROUND_START, roundStart).replaceAll('{context}', () => cluster.context),
+  )
+
 async function supervise(
-  { command, values, timeoutMs, signal, cluster }: NodeCommand,
+  task: NodeCommand,
   { cwd, variables }: { cwd: string; variables: Record<string, string> },
   outputs: readonly OutputPipe[],
 ): Promise<CommandOutcome> {
+  const { command, values, timeoutMs, signal, roundStart } = task
   const problem = values && valuesProblem(values, command)
   if (problem !== undefined) throw new Error(problem)
-  const words = values ? withValues(command, values) : command
-  const [program = '', ...args] = words.map((word) => word.replaceAll('{context}', () => cluster.context))
+  const [program = '', ...args] = expanded(task)
   // Without a terminal, ssh may ask for a password in a window. `SSH_ASKPASS_REQUIRE=never` prevents that, unless the
   // user's environment overrides it.
   const env = {
     SSH_ASKPASS_REQUIRE: 'never',
     ...processEnv(),
     ...variables,
+    ...(roundStart && { KOBE_ROUND_START: roundStart }),
     ...(values && variablesOf(values)),
   }
   const child = spawn(program, args, {

@@ -68,7 +68,9 @@ export function countChecks(input: CommandInput): RunOptions['checks'] {
 /** A script that ignores a misspelt placeholder would exit with 0, and every node would count as patched. */
 export function refuseUnknownPlaceholder({ rest }: CommandInput): void {
   if (rest.some((word) => hasPlaceholder(word) || /\{machine\}|KOBE_NODE/.test(word))) return
-  const [unknown] = rest.flatMap((word) => /^(?:\S*[=@])?(\{(?!context\})[\w-]+\})$/.exec(word)?.[1] ?? [])
+  const [unknown] = rest.flatMap(
+    (word) => /^(?:\S*[=@])?(\{(?!context\}|round-start\})[\w-]+\})$/.exec(word)?.[1] ?? [],
+  )
   if (unknown !== undefined)
     throw usageError(`the command has ${unknown}, which is no placeholder`, 'name the node with {node} or {address}')
 }

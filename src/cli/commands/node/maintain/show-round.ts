@@ -7,10 +7,16 @@ import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import { describeScripts } from '../../../../core/maintain/command-digest.ts'
 import { blockedNodes, plannedNodes } from '../../../../core/maintain/next-night.ts'
-import type { Wave } from '../../../../core/maintain/rounds/plan-round.ts'
-import type { Round } from '../../../../core/maintain/rounds/round.ts'
-import type { ClusterPlan, RoundOutcome } from '../../../../runs/rounds/round-caller.ts'
-import { type ClusterRow, remarksOf } from '../../../../runs/rounds/round-status.ts'
+import { describeRejection } from '../../../../core/maintain/rounds/decisions.ts'
+import { asSnapshot, type Round, usesRoundStart, type Wave } from '../../../../core/maintain/rounds/round.ts'
+import type {
+  ClusterPlan,
+  ClusterRow,
+  Proposal,
+  RoundOutcome,
+  RoundStatus,
+} from '../../../../runs/rounds/round-caller.ts'
+import { remarksOf } from '../../../../runs/rounds/round-status.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import type { TypedRequest } from './request.ts'
 import { isText } from './terminal.ts'
@@ -33,13 +39,18 @@ function notesOf(plan: NonNullable<ClusterPlan['plan']>): string[] {
 }
 
 function clusterView({ context, wave, plan, isDue, repeats, note, refusal }: ClusterPlan, waves: readonly Wave[]) {
-  const { bakeMs = 0, maxClusters, requireProof } = waves[wave - 1] ?? {}
+  const { bakeMs = 0, maxClusters, requireProof, needsApproval } = waves[wave - 1] ?? {}
   const repeat = repeats && 'no node is due, but one gets the command again, because a later wave needs a proof'
   return {
-    ...{ context, wave, isDue, bakeTime: formatDuration(bakeMs), maxClusters, requireProof },
+    ...{ context, wave, isDue, bakeTime: formatDuration(bakeMs), maxClusters, requireProof, needsApproval },
     nodes: plan && plannedNodes(plan),
     refused: refusal && [refusal.message, refusal.advice.why ?? []].flat().join(': '),
-    notes: [note, repeat, ...(plan ? notesOf(plan) : [])].filter((text) => text !== undefined),
+    notes: [
+      note,
+      repeat,
+      needsApproval && isDue ? 'its wave begins only with an approval' : undefined,
+      ...(plan ? notesOf(plan) : []),
+    ].filter((text) => text !== undefined),
   }
 }
 
@@ -85,17 +96,24 @@ export async function showRoundPlan(
   else if (!request.given.yes || (isText(context) && !context.quiet)) print()
 }
 
-export function questionOfRound({ options, given }: TypedRequest, what: readonly ClusterPlan[] | 'abort'): string {
+export function questionOfRound(
+  { options, given }: TypedRequest,
+  what: readonly ClusterPlan[] | 'abort' | Proposal,
+): string {
   if (what === 'abort')
     return given.context
       ? `Give up the run of ${options.change} in ${given.context}?`
-      : `Give up the round of ${options.change} in all its clusters?`
+      : `Give up the round of ${options.change} in all its clusters, and reject its command?`
+  if ('setAside' in what)
+    return what.contexts.length > 0
+      ? `Approve ${options.change} for ${what.contexts.join(', ')}?`
+      : `Let ${options.change} go on?`
   const due = what.filter(({ context, isDue, repeats }) => (isDue || repeats) && context === (given.context ?? context))
   const nodes = due.reduce((sum, { plan, repeats }) => sum + (repeats ? 1 : (plan?.totalNodes ?? 0)), 0)
   return `Drain ${plural(nodes, 'node')} in ${plural(due.length, 'cluster')}, and run the command for each?`
 }
 
-export function printRows({ output }: CommandContext, rows: readonly ClusterRow[]): void {
+function printRows({ output }: CommandContext, rows: readonly ClusterRow[]): void {
   const countOf = ({ nodes }: ClusterRow): string =>
     nodes.length === 0 ? '-' : `${nodes.filter((node) => node.state === 'Done').length} of ${nodes.length}`
   output.section(
@@ -111,9 +129,48 @@ export function printRows({ output }: CommandContext, rows: readonly ClusterRow[
   )
 }
 
+const ENDINGS = {
+  Finished: 'has ended',
+  Aborted: 'was given up',
+  Expired: 'was ended for its age',
+  Open: 'is unfinished',
+}
+
+/** Prints the evidence of a round, as `kobe node status --file` and `kobe node approve` show it. */
+export function printStatus(
+  context: CommandContext,
+  { options: { change }, command }: TypedRequest,
+  status: RoundStatus,
+): void {
+  const { output } = context
+  const { round, ended, roundStart, rejection, rows } = status
+  output.line(round ? `Round ${round} of ${change} ${ENDINGS[ended ?? 'Open']}.` : `No round of ${change} has begun.`)
+  if (roundStart && usesRoundStart(command) && !ended) output.line(`Its {round-start} is ${asSnapshot(roundStart)}.`)
+  for (const name of new Set(rows.flatMap(({ watchedBy }) => watchedBy ?? []))) output.line(`It is watched by ${name}.`)
+  if (rejection) output.say('', `Its command was rejected ${describeRejection(rejection)}.`, 'busy')
+  printRows(context, rows)
+}
+
+export function showProposal(context: CommandContext, request: TypedRequest, proposal: Proposal): void {
+  const { output } = context
+  const { ended, roundStart, rejection, contexts, setAside } = proposal
+  if (!isText(context)) return
+  printStatus(context, request, proposal)
+  const snapshot =
+    roundStart && !ended ? `the snapshot ${asSnapshot(roundStart)}` : 'a new snapshot, when the next round begins'
+  const effects = [
+    contexts.length > 0 && `${contexts.join(', ')} will get the command once the earlier waves have passed.`,
+    contexts.length === 0 && rejection && 'The command will no longer be rejected, also in later rounds.',
+    setAside.length > 0 && `The round will go on without ${setAside.join(', ')}.`,
+    usesRoundStart(request.command) && `The command will install ${snapshot}.`,
+  ]
+  output.line()
+  for (const effect of effects) if (effect) output.say('', effect)
+}
+
 function describeAbort({ options: { change }, isDryRun }: TypedRequest, round: number | undefined): string {
   if (round === undefined) return `No round of ${change} is unfinished.`
-  return `Round ${round} of ${change} ${isDryRun ? 'would be' : 'is'} given up.`
+  return `Round ${round} of ${change} ${isDryRun ? 'would be' : 'is'} given up, and its command rejected.`
 }
 
 function headlineOf(request: TypedRequest, { round, verdict, rows }: RoundOutcome): string | undefined {
@@ -133,9 +190,9 @@ export async function printRoundResult(
   outcome: RoundOutcome,
 ): Promise<void> {
   const { output, format } = context
-  const { round, verdict, rows, unwatched } = outcome
+  const { round, verdict, rows, unwatched, waitsFor } = outcome
   if (verdict === undefined) return
-  const view = { change: request.options.change, round, verdict, unwatched, clusters: rows }
+  const view = { change: request.options.change, round, verdict, unwatched, waitsFor, clusters: rows }
   if (format === 'json') return output.event({ event: 'round', ...view })
   await output.result(view, () => {
     printRows(context, rows)

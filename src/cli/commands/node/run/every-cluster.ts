@@ -2,21 +2,20 @@
 
 import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
+import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
-import { latestRound, withStoredDigest } from '../../../../core/maintain/rounds/round-mark.ts'
-import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
 import { askUser } from '../../../../runs/require-rights.ts'
+import { readStatus } from '../../../../runs/rounds/approve.ts'
 import { updateMark } from '../../../../runs/rounds/mark-store.ts'
-import { roundOf } from '../../../../runs/rounds/round.ts'
-import { type ClusterRow, rowsOf, sightCluster } from '../../../../runs/rounds/round-status.ts'
+import type { ClusterRow } from '../../../../runs/rounds/round-caller.ts'
+import { inVenue } from '../../../../runs/rounds/venue.ts'
 import { type CommandContext, type CommandInput, stringOption } from '../../../define-command.ts'
-import { connectUserCluster } from '../../../host/user-cluster.ts'
 import { EXIT, UserError } from '../../../user-error.ts'
-import { changeOption, clusterChoice } from '../kubeconfig-options.ts'
+import { changeOption } from '../kubeconfig-options.ts'
 import { type ChangeFile, readChangeFile } from '../maintain/change-file.ts'
-import { parseRequest } from '../maintain/request.ts'
-import { printRows } from '../maintain/show-round.ts'
+import { askedOf, callerOf, lineToLookAt } from '../maintain/round-line.ts'
+import { printStatus } from '../maintain/show-round.ts'
 import { CHOOSE_GROUP, showChange } from './change-status.ts'
 import { contextFor } from './cluster-output.ts'
 import { showHistory } from './run-history.ts'
@@ -100,7 +99,8 @@ export const cancelFile = (context: CommandContext, flags: CommandInput): Promis
   })
 
 /** Says what a cluster lacks. A node that has had an earlier round, or is young, still lacks the change if this round has failed on it. */
-function lackIn({ nodes, state, left }: ClusterRow): string | undefined {
+function lackIn({ nodes, state, left, why }: ClusterRow): string | undefined {
+  if (state === 'Unhealthy') return why
   if (nodes.length === 0) return 'no node is selected'
   const overdue = nodes.filter(
     (node) => node.state === 'Overdue' || (node.state === 'Excused' && left.some((one) => one.node === node.name)),
@@ -110,52 +110,41 @@ function lackIn({ nodes, state, left }: ClusterRow): string | undefined {
 }
 
 export async function statusOfFile(context: CommandContext, flags: CommandInput): Promise<undefined> {
-  const { output } = context
   const file = await readChangeFile(context, flags)
   const { input, waves } = file
-  const request = file.parse(() => parseRequest({ ...input, options: { ...input.options, dryRun: true } }))
+  const line = lineToLookAt(context, flags, file)
   const change = stringOption(input, 'change') ?? ''
   if (waves === undefined) return await showChange(context, input, change)
-  const sightings = await Promise.all(
-    contextsIn(file).map(async (name) => {
-      const cluster = connectUserCluster(context, clusterChoice(context, inContext(input, name)))
-      return await sightCluster(name, { ...cluster, clientAt: clientsWith(cluster.credentials) }, request).finally(
-        cluster.client.close,
-      )
-    }),
-  )
+  const {
+    rejected,
+    rows: all,
+    ...status
+  } = await inVenue(askedOf(line, waves, flags), callerOf(line, waves), readStatus)
   context.signal.throwIfAborted()
-  const marks = sightings.flatMap(({ reading }) => reading?.mark ?? [])
-  const latest = latestRound(marks)
-  const rows = rowsOf(
-    waves,
-    sightings,
-    withStoredDigest(roundOf(request, {}, latest ?? { number: 0, edition: 0 }), marks),
+  const rows = all.filter((row) => contextsIn(file).includes(row.context))
+  await context.output.result({ change, ...status, clusters: rows }, () =>
+    printStatus(context, line.request, { ...status, rows }),
   )
-  await output.result({ change, round: latest?.number, ended: latest?.ended, clusters: rows }, () => {
-    const state = { Finished: 'has ended', Aborted: 'was given up', Open: 'is unfinished' }[latest?.ended ?? 'Open']
-    output.line(latest ? `Round ${latest.number} of ${change} ${state}.` : `No round of ${change} has begun.`)
-    printRows(context, rows)
-  })
+  if (flags.options.failOnOverdue && rejected)
+    throw new UserError(rejected.message, { ...rejected.advice, exitCode: EXIT.faulty })
   const silent = rows.filter(({ state }) => state === 'Unreachable').map((row) => row.context)
   if (silent.length > 0)
     throw new UserError(`cannot read ${silent.join(', ')}`, {
       fix: `check the connection with \`kubectl --context ${silent[0]} get nodes\``,
       exitCode: EXIT.unavailable,
     })
-  const overdue = rows.flatMap((row) => {
-    const lack = lackIn(row)
-    return lack === undefined ? [] : `${row.context}: ${lack}`
+  if (flags.options.failOnOverdue) requireChange(change, rows)
+}
+
+function requireChange(change: string, rows: readonly ClusterRow[]): void {
+  const overdue = rows.flatMap((row) => [lackIn(row) ?? []].flat().map((lack) => `${row.context}: ${lack}`))
+  if (overdue.length === 0) return
+  const first = rows.find((row) => lackIn(row) !== undefined)
+  const explain = `\`kobe node status --context ${asTyped(first?.context ?? '')} --change ${change}\` says why`
+  const isUnhealthy = rows.some(({ state }) => state === 'Unhealthy')
+  throw new UserError(isUnhealthy ? `a cluster is not healthy after ${change}` : `nodes lack ${change}`, {
+    why: overdue.join('; '),
+    fix: rows.some(({ controlNodes }) => controlNodes.length > 0) ? `${explain}; ${CHOOSE_GROUP}` : explain,
+    exitCode: EXIT.faulty,
   })
-  if (flags.options.failOnOverdue && overdue.length > 0)
-    throw new UserError(`nodes lack ${change}`, {
-      why: overdue.join('; '),
-      fix: [
-        `\`kobe node status --context CONTEXT --change ${change}\` says why`,
-        rows.some(({ controlNodes }) => controlNodes.length > 0) ? CHOOSE_GROUP : [],
-      ]
-        .flat()
-        .join('; '),
-      exitCode: EXIT.faulty,
-    })
 }

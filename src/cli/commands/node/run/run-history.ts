@@ -43,7 +43,12 @@ async function historyOf({ client, clock, context, server }: UserCluster, input:
   const missing = missingRuns(history ?? { completeSince: '', runs: [] }, nodes, unfinished)
   const completeSince = history && [history.completeSince, ...missing.map(({ time }) => time)].sort().at(-1)
   const runs = chosenRuns(input, history?.runs ?? [], clock.now())
-  return { context, server, completeSince, missing: missing.map(({ run }) => run), unfinished, runs }
+  const change = changeOption(input)
+  const since = clock.now() - (durationOption(input, 'since') ?? clock.now())
+  const decisions = (history?.decisions ?? []).filter(
+    (one) => isSameChange(one.change, change ?? one.change) && Date.parse(one.time) >= since,
+  )
+  return { context, server, completeSince, missing: missing.map(({ run }) => run), unfinished, runs, decisions }
 }
 
 type HistoryView = Awaited<ReturnType<typeof historyOf>>
@@ -57,6 +62,9 @@ function describeNodes({ nodes, earlier = [] }: HistoryEntry): string {
 
 const describeProof = ({ proof, checks = [] }: HistoryEntry): string | undefined =>
   proof && checks.length > 0 ? `${proof}, with ${checks.join(', ')}` : proof
+
+const describeChange = ({ change, command, round, roundStart }: HistoryEntry): string =>
+  [change ?? command, round && `round ${round}`, roundStart && `from ${roundStart}`].filter(Boolean).join(', ')
 
 function printHistory({ output, format }: CommandContext, input: CommandInput, view: HistoryView): void {
   const { completeSince, missing, unfinished, runs } = view
@@ -72,7 +80,7 @@ function printHistory({ output, format }: CommandContext, input: CommandInput, v
     runs.map((one) =>
       [
         one.run,
-        one.change ?? one.command,
+        describeChange(one),
         one.startedAt,
         one.endedAt,
         one.verdict,
@@ -82,6 +90,12 @@ function printHistory({ output, format }: CommandContext, input: CommandInput, v
         one.overrides.join('; '),
         describeNodes(one),
       ].map((cell) => cell || '-'),
+    ),
+  )
+  output.section(
+    ['DECISION', 'CHANGE', 'ROUND', 'TIME', 'BY', 'REASON', 'ABOUT'],
+    view.decisions.map(({ decision, change, round, time, user, reason, details }) =>
+      [decision, change, round, time, user, reason, details].map((cell) => String(cell ?? '-')),
     ),
   )
   if (format !== 'wide' && input.options.node === undefined) return

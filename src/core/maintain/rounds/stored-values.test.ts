@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readableMark } from './stored-mark.ts'
+import { readableMark } from './stored-values.ts'
 
 const TIME = '2027-01-10T03:00:00Z'
 const NOW = Date.parse(TIME)

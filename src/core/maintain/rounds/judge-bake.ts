@@ -1,0 +1,78 @@
+/** Decides whether the proof and the bake time of a finished cluster still count, once it has no trouble and a later wave waits for it. */
+
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { named } from '../../nodes/state/problem.ts'
+import { momentOf } from '../../nodes/state/run-facts.ts'
+import type { ChangedNode } from './changed-nodes.ts'
+import type { Finding } from './decisions.ts'
+import type { RoundMark, StoredTrouble } from './round-mark.ts'
+
+interface BakeObserved {
+  readonly mark: RoundMark
+  /** The changed nodes that no approval has set aside, and how many changed nodes there are in all. */
+  readonly changed: readonly ChangedNode[]
+  readonly present: number
+  /** How many of them may still flap without any effect. */
+  readonly tolerated: number
+  /** The trouble that has just ended, if it has lasted, or if nobody has seen it end sooner. */
+  readonly healed: StoredTrouble | undefined
+  readonly requireProof: boolean
+  readonly watchedSince: number
+  readonly now: number
+}
+
+interface BakeJudgement {
+  readonly mark: RoundMark
+  readonly rejection?: Finding | undefined
+  readonly remarks: readonly string[]
+}
+
+/** The bake time may begin anew so often in a round. The next time, the command is rejected. */
+const MAX_RESTARTS = 2
+
+/** Without a proof, the round gives the cluster another run, which also takes the nodes that lack the change by now. */
+const withoutProof = (mark: RoundMark, now: number): RoundMark =>
+  omitUndefined<RoundMark>({ ...mark, provenAt: undefined, bakesFrom: undefined, provesFrom: formatTimestamp(now) })
+
+function restarted({ healed }: BakeObserved, mark: RoundMark, setback: string): BakeJudgement {
+  const restarts = (mark.restarts ?? 0) + 1
+  const cause = `the bake time had to begin anew ${restarts} times, last because ${setback}`
+  const rejection = restarts > MAX_RESTARTS ? { cause, nodes: [], workloads: healed?.workloads ?? [] } : undefined
+  return { mark: { ...mark, restarts, setback }, rejection, remarks: [] }
+}
+
+function eventsOf({ mark, changed, present, tolerated, requireProof, watchedSince }: BakeObserved) {
+  const bakesFrom = momentOf(mark.bakesFrom, 0)
+  const back = changed.filter(({ backAt = 0, hasRebooted }) => backAt > bakesFrom || hasRebooted)
+  // In a wave without a proof, the nodes may be switched off at night.
+  const counted = back.filter(({ backAt = 0 }) => requireProof || backAt > Math.max(bakesFrom, watchedSince))
+  const flapped = counted.length > tolerated ? counted : []
+  // A mark of release 0.10.0 has no count, but its bake time began with at least one node.
+  const had = mark.changed ?? 1
+  return { flapped, others: back.filter((node) => !flapped.includes(node)), had, gone: had - present }
+}
+
+export function judgeBake(observed: BakeObserved): BakeJudgement {
+  const { mark, present, healed, requireProof, now } = observed
+  if (mark.bakesFrom === undefined) return { mark, remarks: [] }
+  const { flapped, others, had, gone } = eventsOf(observed)
+  const loss = `${gone} of ${had} changed nodes are gone`
+  if (requireProof && gone > had / 2) {
+    const voided = { ...withoutProof(mark, now), changed: present, voids: (mark.voids ?? 0) + 1, setback: loss }
+    return { mark: voided, remarks: [] }
+  }
+  const rebooted = requireProof ? flapped.filter(({ hasRebooted }) => hasRebooted) : []
+  if (rebooted.length > 0) {
+    const repeats = rebooted.map(({ name }) => name)
+    return restarted(
+      observed,
+      { ...withoutProof(mark, now), repeats },
+      `${named(rebooted)} rebooted outside of any turn`,
+    )
+  }
+  const setback = flapped.length > 0 ? `${named(flapped)} became Ready again` : healed?.message
+  if (setback !== undefined) return restarted(observed, { ...mark, bakesFrom: formatTimestamp(now) }, setback)
+  const remarks = [gone > 0 ? loss : [], others.length > 0 ? `Restarted or flapped: ${named(others)}` : []].flat()
+  return { mark, remarks }
+}

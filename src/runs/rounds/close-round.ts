@@ -1,0 +1,128 @@
+/** Closes a round that is over: one that is finished, one that has grown too old, and one that a person gives up. */
+
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
+import { newRejection, rejectionOf } from '../../core/maintain/rounds/decisions.ts'
+import type { Round } from '../../core/maintain/rounds/round.ts'
+import { latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { askUser } from '../require-rights.ts'
+import { type Outcome, performRun } from '../run.ts'
+import { notify } from './end-round.ts'
+import type { RoundOutcome } from './round-caller.ts'
+import { RoundJudge } from './round-judge.ts'
+import { readRows } from './round-status.ts'
+import { marksIn, refreshAll, type Venue } from './venue.ts'
+
+type Ended = NonNullable<RoundMark['ended']>
+
+/** Marks the round as ended in each cluster that it has reached. One mark suffices, so a cluster that does not answer is left as it is. */
+async function endMarks({ watches, caller }: Venue, { number }: Round, ended: Ended): Promise<void> {
+  for (const watch of watches.filter(({ state }) => !state.silence)) {
+    const isMarked = await watch.update(({ mark }) =>
+      mark?.number === number && !mark.ended ? { mark: { ...mark, ended } } : undefined,
+    )
+    if (!isMarked)
+      caller.say(
+        'Warning',
+        `warning: ${watch.context} does not know that the round has ended: ${watch.state.silence?.message}`,
+      )
+  }
+}
+
+async function abortIn({ caller }: Venue, context: string, request: MaintainRequest): Promise<Outcome> {
+  const connection = await caller.connect(context)
+  try {
+    const outcome = await performRun({ ...request, clusterOptions: connection.clusterOptions }, connection.cluster, {
+      ...connection.caller,
+      confirm: async () => undefined,
+    })
+    if (!request.keepsVerdict) await connection.report(outcome)
+    return outcome
+  } catch (error) {
+    if (!isKubeError(error)) throw error
+    return { error: lostError(context, error.message) }
+  } finally {
+    connection.close()
+  }
+}
+
+const lostError = (context: string, why: string): RunError =>
+  new RunError('Lost', `${context} does not answer, and may still have a run`, {
+    why,
+    fix: 'repeat the abort once it answers',
+  })
+
+/**
+ * Ends the round, and the runs that it has left with blocked or failed nodes, which would refuse every other change. The run
+ * of a schedule stays: it lets other changes go ahead, and remembers which nodes have failed, and since when it waits for a job.
+ */
+export async function closeRound(venue: Venue, round: Round, ended: Exclude<Ended, 'Aborted'>): Promise<void> {
+  const request = { ...venue.asked.request, mode: 'abort', hasSelectors: false, keepsVerdict: true } as const
+  for (const { context, reading, state } of venue.watches) {
+    if (!reading?.record || reading.record.options.scheduled || state.silence) continue
+    const { error } = await abortIn(venue, context, request)
+    if (error)
+      venue.caller.say(
+        'Warning',
+        `warning: ${context} keeps an unfinished run, which your line with --context and --abort removes: ${error.message}`,
+      )
+  }
+  await endMarks(venue, round, ended)
+}
+
+/** The rejection is stored first, so that a process which dies between the two leaves no round that the next night would begin anew. */
+async function rejectAndEnd(venue: Venue, judge: RoundJudge): Promise<void> {
+  const { round } = judge
+  const { asked, watches, first } = venue
+  const { cluster } = watches.find(({ state }) => !state.silence) ?? first
+  const time = formatTimestamp(cluster.clock.now())
+  const cause = [
+    `${await askUser(cluster, first.caller.cancel)} has aborted its round`,
+    asked.request.options.reason ?? [],
+  ]
+    .flat()
+    .join(': ')
+  const rejections = rejectionOf(judge.decisions, round)
+    ? []
+    : [newRejection(round, { cause, nodes: [], workloads: [] }, time)]
+  if ((await judge.decide({ rejections, present: { digest: round.baseDigest, time } })).length === 0)
+    throw new RunError('Lost', 'no cluster of the file has stored the abort', {
+      fix: 'check the connection, and repeat the abort',
+    })
+  await endMarks(venue, round, 'Aborted')
+  const message = `${cause}, so the command is rejected`
+  const event = {
+    event: 'Cancelled',
+    reason: NodeReason.Cancelled,
+    message,
+    remedy: judge.rejectedError()?.advice.fix ?? '',
+  } as const
+  await notify(venue, { round: round.number, rows: [] }, event, { isDone: false })
+}
+
+/** An abort has no command, so it is about the one that the round had last. */
+const openRound = (marks: readonly RoundMark[]): Round | undefined =>
+  latestRound(marks)?.ended ? undefined : storedRound(marks, false)
+
+/** Rejects the round's command, and gives up the round and its runs. With `--context`, it gives up only that cluster's run. */
+export async function abortRound(venue: Venue): Promise<RoundOutcome> {
+  const { asked, caller, watches } = venue
+  const { request, only } = asked
+  const inScope = watches.filter(({ context }) => context === (only ?? context))
+  const open = only === undefined ? openRound(marksIn(venue)) : undefined
+  const judge = open && !request.isDryRun ? new RoundJudge(asked, watches, open, 'Stores') : undefined
+  const withRun = inScope.filter(({ reading }) => reading?.record)
+  if (!request.isDryRun && (open || withRun.length > 0)) await caller.confirm('abort')
+  // The round ends first, so that a process which is waiting starts no run between two of the aborts.
+  if (judge) await rejectAndEnd(venue, judge)
+  const errors = inScope.flatMap(({ context, state: { silence } }) =>
+    silence ? lostError(context, silence.message) : [],
+  )
+  for (const { context } of withRun) errors.push(...[(await abortIn(venue, context, request)).error ?? []].flat())
+  await refreshAll(venue)
+  // An abort lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
+  const rows = (judge ? await readRows(venue, judge) : []).map((row) => ({ ...row, nodes: [], controlNodes: [] }))
+  return { round: open?.number, rows, verdict: 'Aborted', error: errors[0] }
+}

@@ -1,0 +1,94 @@
+/** Makes the plan of a round, from a dry run in each of its clusters. */
+
+import { accountOfLeftOut } from '../../api/node-outcomes.ts'
+import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
+import { lacksProof } from '../../core/maintain/rounds/plan-round.ts'
+import type { Round } from '../../core/maintain/rounds/round.ts'
+import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
+import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { performRun } from '../run.ts'
+import type { ClusterWatch } from './cluster-watch.ts'
+import type { ClusterPlan, RoundRequest } from './round-caller.ts'
+import { requestIn } from './round-driver.ts'
+import type { RoundJudge } from './round-judge.ts'
+import type { Venue } from './venue.ts'
+
+const hasWork = ({ totalNodes, leftOut }: RolloutPlan, { isScheduled }: MaintainRequest): boolean =>
+  totalNodes > 0 || leftOut.some(({ node, ...why }) => accountOfLeftOut({ name: node, ...why }).isLeft || !isScheduled)
+
+/** The user's decisions about single nodes are meant for the named cluster alone. */
+function dryRunOf({ request, only }: RoundRequest, judge: RoundJudge, watch: ClusterWatch): MaintainRequest {
+  const { context, reading } = watch
+  const { round } = judge
+  const { skip: _ofNamed, ...options } = request.options
+  const ofOthers = context !== (only ?? context) && ({ mode: 'start', retry: [], assumeDone: [], options } as const)
+  const choosesNodes = !hasReached(reading?.mark, round) || isFinishedIn(reading?.mark, round)
+  return requestIn({ ...request, ...ofOthers, isDryRun: true }, judge, watch, { needsProof: false, choosesNodes })
+}
+
+function clusterPlanOf(
+  { context, reading }: ClusterWatch,
+  request: MaintainRequest,
+  plan: RolloutPlan | undefined,
+  error: RunError | undefined,
+): Omit<ClusterPlan, 'wave'> {
+  if (error?.kind === 'Invalid') throw error
+  const refusal =
+    error ?? (plan?.refused && new RunError('Refused', 'the run is refused', { why: plan.refused.message }))
+  const isDue = !plan || !!refusal || !!reading?.record || hasWork(plan, request)
+  return { context, plan, isDue, refusal, note: reading?.freeze && `it is ${reading.freeze}` }
+}
+
+/** Makes the plan of one cluster with a dry run. A cluster whose plan is unknown counts as due, so that it stays behind the gate. */
+async function preview(
+  { asked, caller }: Venue,
+  judge: RoundJudge,
+  watch: ClusterWatch,
+): Promise<Omit<ClusterPlan, 'wave'>> {
+  const { context, reading, state } = watch
+  if (state.silence) return { context, isDue: true, note: `it does not answer: ${state.silence.message}` }
+  if (isFinishedIn(reading?.mark, judge.round) && context !== asked.only)
+    return { context, isDue: false, note: 'it is finished' }
+  const request = dryRunOf(asked, judge, watch)
+  const connection = await caller.connect(context)
+  let plan: RolloutPlan | undefined
+  try {
+    const { error } = await performRun(request, connection.cluster, {
+      ...connection.caller,
+      say: (kind, text) => (kind === 'Info' ? undefined : connection.caller.say(kind, text)),
+      async showPlan(choice) {
+        plan = choice.plan
+      },
+    })
+    return clusterPlanOf(watch, request, plan, error)
+  } catch (error) {
+    if (!isKubeError(error)) throw error
+    return { context, isDue: true, note: `it does not answer: ${error.message}` }
+  } finally {
+    connection.close()
+  }
+}
+
+export async function previewAll(venue: Venue, judge: RoundJudge): Promise<ClusterPlan[]> {
+  const plans: ClusterPlan[] = []
+  // One dry run at a time needs the memory of one.
+  for (const watch of venue.watches)
+    plans.push({
+      ...(await preview(venue, judge, watch)),
+      wave: venue.asked.waves.findIndex(({ contexts }) => contexts.includes(watch.context)) + 1,
+    })
+  return plans
+}
+
+/** Marks the clusters without due nodes in which one node will get the command again, so that the plan does not hide that drain. */
+export const withRepeats = (
+  { asked: { waves }, watches }: Venue,
+  round: Round,
+  plans: readonly ClusterPlan[],
+): ClusterPlan[] =>
+  plans.map((plan, at) => {
+    const [wave, mark] = [waves[plan.wave - 1], watches[at]?.reading?.mark]
+    const isNeeded = !plan.isDue && plans.some((later) => later.wave > plan.wave && later.isDue)
+    return isNeeded && wave && lacksProof({ wave, mark }, round) ? { ...plan, repeats: true } : plan
+  })

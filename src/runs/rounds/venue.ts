@@ -1,0 +1,133 @@
+/** Connects to the clusters of a file, for a round and for the commands that look at one. */
+
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { canonicalJson } from '../../base/canonical-json.ts'
+import { isSameCommand } from '../../core/maintain/command-digest.ts'
+import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
+import { saltOf } from '../../core/maintain/prepare.ts'
+import type { Round } from '../../core/maintain/rounds/round.ts'
+import { latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
+import { digestOf } from '../run.ts'
+import { ClusterWatch } from './cluster-watch.ts'
+import type { Connection, RoundCaller, RoundRequest } from './round-caller.ts'
+import { decisionsIn } from './round-judge.ts'
+import { MAX_ANSWER_MS } from './watched-objects.ts'
+
+/** The clusters of a round, and whoever has asked for it. */
+export interface Venue {
+  readonly asked: RoundRequest
+  readonly caller: RoundCaller
+  readonly watches: readonly ClusterWatch[]
+  /** The connection whose clock times the round. */
+  readonly first: Connection
+}
+
+export async function inVenue<T>(
+  asked: RoundRequest,
+  caller: RoundCaller,
+  act: (venue: Venue) => Promise<T>,
+): Promise<T> {
+  const closing = new AbortController()
+  const contexts = asked.waves.flatMap((wave) => wave.contexts)
+  const connections = (await Promise.all(contexts.map((context) => caller.connect(context)))).map((connection) => ({
+    ...connection,
+    caller: { ...connection.caller, cancel: AbortSignal.any([caller.cancel, closing.signal]) },
+  }))
+  const watches = connections.map((connection, at) => new ClusterWatch(contexts[at] ?? '', connection, asked.request))
+  const [first] = connections
+  if (first === undefined) throw new TypeError('a round needs a cluster')
+  try {
+    return await act({ asked, caller, watches, first })
+  } finally {
+    closing.abort()
+    for (const connection of connections) connection.close()
+    await Promise.all(watches.map(({ objects }) => objects.stopped()))
+  }
+}
+
+/** Waits for work in all clusters, but no longer than an answer may take. */
+export async function inAll(
+  { watches, first }: Venue,
+  act: (watch: ClusterWatch, signal: AbortSignal) => Promise<unknown>,
+): Promise<void> {
+  const done = new AbortController()
+  const signal = AbortSignal.any([done.signal, first.caller.cancel])
+  await Promise.race([
+    Promise.all(watches.map((watch) => act(watch, signal))),
+    first.cluster.clock.after(MAX_ANSWER_MS, signal),
+  ]).finally(() => done.abort())
+}
+
+export const refreshAll = (venue: Venue): Promise<void> => inAll(venue, (watch) => watch.refresh())
+
+/** Returns the error for two contexts of one cluster, whose nodes would get the change as those of the earlier wave. */
+export function sameClusterError(watches: readonly ClusterWatch[]): RunError | undefined {
+  const same = [...Map.groupBy(watches, ({ id }) => id)].find(([id, all]) => id !== undefined && all.length > 1)?.[1]
+  const contexts = same?.map(({ context }) => context).join(' and ')
+  return (
+    same &&
+    new RunError('Invalid', `the contexts ${contexts} lead to the same cluster`, {
+      fix: 'remove one of them from the file',
+    })
+  )
+}
+
+/** Waits for the first answer of every cluster, and throws if the file or the user's rights rule any work out. */
+export async function reach(venue: Venue): Promise<void> {
+  await refreshAll(venue)
+  venue.first.caller.cancel.throwIfAborted()
+  const error = sameClusterError(venue.watches) ?? venue.watches.find(({ denial }) => denial)?.denial
+  if (error) throw error
+}
+
+export const marksIn = ({ watches }: Venue): RoundMark[] => watches.flatMap(({ reading }) => reading?.mark ?? [])
+
+/** Returns the round of the request's command as if it began now. */
+export function roundOf(
+  { asked: { request }, first, watches }: Venue,
+  { number, edition }: Pick<Round, 'number' | 'edition'>,
+): Round {
+  const digestIn = (own: number): string =>
+    digestOf(request, first.caller, saltOf({ ...request.options, edition: own }, ''))
+  const digest = digestIn(edition)
+  return {
+    number,
+    edition,
+    digest,
+    baseDigest: edition === 0 ? digest : digestIn(0),
+    roundStart: formatTimestamp(first.cluster.clock.now()),
+    selection: canonicalJson(request.selection),
+    isAppliedOnce: request.options.isAppliedOnce === true,
+    clusters: watches.map(({ context, id }) => ({ context, id })),
+  }
+}
+
+const withoutScripts = ({ scripts: _unread, ...request }: MaintainRequest): MaintainRequest => request
+
+/**
+ * Returns the latest round with the script that its clusters have stored, so that whoever looks at it or approves it needs
+ * no script. If the file has other words by now, or a rejected script has returned, no cluster has reached the result.
+ */
+export function presentRound(venue: Venue): Round {
+  const { request } = venue.asked
+  const marks = marksIn(venue)
+  const own = roundOf(
+    { ...venue, asked: { ...venue.asked, request: withoutScripts(request) } },
+    latestRound(marks) ?? { number: 0, edition: 0 },
+  )
+  const isOfFile = (digest: string | undefined, ofFile: string): boolean =>
+    request.command.length === 0 || isSameCommand(digest, ofFile)
+  const stored = storedRound(marks, own.isAppliedOnce)
+  const round = stored && isOfFile(stored.digest, own.digest) ? { ...own, ...stored, selection: own.selection } : own
+  const { digest = round.baseDigest } = decisionsIn(venue.watches).present ?? {}
+  const hasReturned =
+    digest !== round.baseDigest && isOfFile(digest, own.baseDigest) && !isSameCommand(digest, stored?.baseDigest)
+  return hasReturned ? { ...own, digest, baseDigest: digest } : round
+}
+
+/** Waits until the nodes of each cluster that answers are listed. A list that fails is tried again meanwhile. */
+export const awaitNodes = (venue: Venue): Promise<void> =>
+  inAll(venue, async (watch, signal) => {
+    while (!signal.aborted && !watch.state.silence && !watch.denial && watch.objects.nodes === undefined)
+      await watch.cluster.clock.after(MAX_ANSWER_MS / 600, signal)
+  })
