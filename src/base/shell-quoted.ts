@@ -4,4 +4,4 @@ export function shellQuoted(word: string): string {
 }
 
 /** Quotes a word only if a user would have to. A placeholder such as `{node}` stays as it is. */
-export const asTyped = (word: string): string => (/^([\w./@:+=,-]|\{\w+\})+$/.test(word) ? word : shellQuoted(word))
+export const asTyped = (word: string): string => (/^([\w./@:+=,-]|\{[\w-]+\})+$/.test(word) ? word : shellQuoted(word))

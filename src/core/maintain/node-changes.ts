@@ -16,8 +16,9 @@ import { isBeingRemoved } from '../nodes/state/in-service.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
 import { suspicionOf } from '../nodes/state/suspect.ts'
 import { sameStatus } from '../status-equality.ts'
+import { isSameCommand } from './command-digest.ts'
 import type { CommandRecord, RunOptions, RunRecord, System } from './record.ts'
-import { finishedCount, isFinished, unfinishedCommands, withCommand } from './record.ts'
+import { finishedCount, hasBegun, isFinished, unfinishedCommands, withCommand } from './record.ts'
 
 export const currentBootId = (node: Node): string => node.status?.nodeInfo?.bootID ?? ''
 
@@ -89,6 +90,9 @@ export function withStartedCommand(
   const { name } = node.metadata
   const { systems = [] } = record
   const known = record.commands.get(name)?.system ?? systems.findIndex((one) => sameStatus(one, systemOf(node)))
+  const before = record.commands.get(name)
+  const hasMetItReady =
+    hasBegun(before) && !before.wasDown && isSameCommand(before.digest, record.options.commandDigest)
   const bootOf = (other: Node | undefined): number =>
     other && hasReadyCondition(other) ? fnv1a32(currentBootId(other)) : 0
   return {
@@ -97,6 +101,7 @@ export function withStartedCommand(
       bootId: currentBootId(node),
       nodeId: idOf(node),
       ...(isBeingRemoved(node.spec) && { isBeingRemoved: true }),
+      ...(!hasReadyCondition(node) && !hasMetItReady && { wasDown: true }),
       system: known < 0 ? systems.length : known,
       ...(record.options.commandDigest !== undefined && { digest: record.options.commandDigest }),
       ...(record.resumes !== undefined && { part: record.resumes }),

@@ -25,7 +25,7 @@ export type Receipt = AnyTurn & {
   readonly round?: number
   /** Set if the run has stopped working before a moved pod had proven the change on this node. */
   readonly isUnproven?: true
-  /** When the command began in a turn that has not succeeded. Without it, the turn has not changed the node. */
+  /** When the command began in a turn that has not succeeded. Without it, the turn has changed no node that was Ready. */
   readonly begunAt?: string
   /** Set unless the change is applied once. Earlier releases did not store it. */
   readonly recurs?: true
@@ -65,7 +65,7 @@ function begunAtOf(node: Node, { options, commands }: RunRecord): string | undef
   const isOfRound = (digest: string | undefined): boolean =>
     options.round !== undefined && isSameCommand(digest, options.commandDigest)
   const command = commands.get(node.metadata.name)
-  if (hasBegun(command) && isOfRound(command.digest)) return command.startedAt
+  if (hasBegun(command) && !command.wasDown && isOfRound(command.digest)) return command.startedAt
   const { round, digest, begunAt } = receiptFor(node, changeOf(options)) ?? {}
   return round === options.round && isOfRound(digest) ? begunAt : undefined
 }

@@ -141,6 +141,8 @@ export interface CommandRecord {
   readonly failure?: string
   /** Set once an autoscaler has begun to remove the node during its turn. The command is then not blamed if the node goes. */
   readonly isBeingRemoved?: true
+  /** Set if the node was not Ready even before this command first began there. */
+  readonly wasDown?: true
   /** The boot ID with which the node was returned to service, or was retired. */
   readonly finalBootId?: string
   /** A digest of the Node's UID when the command started, when the node came back, and when it was returned to service. */

@@ -1,6 +1,7 @@
 /** One file takes a change through three clusters, with the real CLI and the shipped roles. Each line has a home folder of its own. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
+import { openBaseline } from '../../../bench/support/baseline.ts'
 import { startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import {
   expectEnd,
@@ -11,6 +12,7 @@ import {
 } from '../../support/harness/maintain-world.ts'
 import { blocksOf, expectPrinted, isCommands } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
+import { NODE } from '../../support/run.ts'
 
 let installed: Awaited<ReturnType<typeof installCli>>
 
@@ -119,10 +121,10 @@ describe.runIf(needs('kubectl'))('a file with waves', { timeout: 400_000 }, () =
     expect([ranIn('prod'), await worlds.prod.cordoned()]).toEqual([1, []])
   })
 
-  test('a freeze approves, a cancel ends a wait, and an abort gives the round up', async () => {
+  test('a freeze holds, a cancel ends a wait, and an abort gives the round up', async () => {
     await using cleanup = new AsyncDisposableStack()
     const { kobe, ranIn, leftovers } = await startFleet(cleanup)
-    await expectEnd(kobe('freeze --context staging --reason approval'), 0)
+    await expectEnd(kobe('freeze --context staging --reason holiday'), 0)
     const run = kobe(LINE)
     await run.says('Waiting: staging is frozen')
     await expectEnd(kobe('freeze --file ops/change.yaml --reason incident'), 0, '[prod] Runs are frozen')
@@ -131,9 +133,57 @@ describe.runIf(needs('kubectl'))('a file with waves', { timeout: 400_000 }, () =
     await expectEnd(run, 130, 'the round was cancelled')
     await expectEnd(kobe('unfreeze --context staging'), 0)
     await expectEnd(kobe(`${LINE} --context prod --skip-gate`), 0, 'Round 1 of os-updates in prod: Succeeded.')
-    await expectEnd(kobe(`${LINE} --abort`), 0, 'Round 1 of os-updates is given up.')
+    await expectEnd(kobe(`${LINE} --abort`), 0, 'Round 1 of os-updates is given up, and its command rejected.')
+    await expectEnd(kobe(LINE), 9, 'the command is rejected', 'aborted')
+    await expectEnd(kobe(`${LINE} --context staging --skip-gate`), 9, 'the command is rejected')
     expect([CONTEXTS.map(ranIn), await leftovers()]).toEqual([[3, 0, 3], []])
   })
+
+  test('a node that the command kills keeps it from production whatever maxFailed allows, until two approvals', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const waves = [{ contexts: ['staging'] }, { contexts: ['prod'], approval: true }]
+    const { worlds, write, kobe, shell, ranIn } = await startFleet(cleanup, { waves, maxFailed: 2, nodeTimeout: '20s' })
+    write('ops/staging.sh', '[ "$1" != worker-3 ] || hold')
+    const first = kobe(LINE)
+    await first.reaches('the third command', () => ranIn('staging') === 3)
+    await worlds.staging.lose('worker-3')
+    write('ops/go', '')
+    await expectEnd(first, 9, 'worker-3')
+    const approve = 'approve --file ops/change.yaml --yes'
+    await expectEnd(kobe(LINE), 9, 'the command is rejected', 'worker-3 stayed down for 20s')
+    await expectEnd(kobe('status --file ops/change.yaml --fail-on-overdue'), 13, 'Its command was rejected')
+    await expectEnd(kobe(`${approve} --context prod`), 11, 'no wave can be approved while the command is rejected')
+    await expectEnd(kobe('approve --file ops/change.yaml'), 2, '--yes')
+    await expectEnd(kobe(`${approve} --reason disk`), 0, 'The round will go on without staging/worker-3.')
+    const run = kobe(LINE)
+    await run.says('prod needs an approval')
+    expect(ranIn('prod')).toBe(0)
+    const [, printed] = /prod needs an approval: run `(.*)`/.exec(run.output())!
+    await expectEnd(shell(`${printed} --yes --reason CHG-4711`), 0, 'The wave of prod is approved.')
+    await expectEnd(run, 9, 'worker-3')
+    expect(ranIn('prod')).toBe(3)
+    const history = await expectEnd(kobe('history --file ops/change.yaml'), 0, 'Rejected', 'Lifted', 'CHG-4711')
+    expect(history).toContain('system:serviceaccount:default:alice')
+  })
+
+  test.runIf(needs('git-history'))(
+    'a round of release 0.10.0 continues, and one that it aborted rejects nothing',
+    async () => {
+      await using cleanup = new AsyncDisposableStack()
+      const release = cleanup.adopt(openBaseline('e455a30f'), (it) => it.remove())
+      const waves = [{ contexts: ['dev'], bakeTime: '2s' }, { contexts: ['prod'] }]
+      const { kobe, shell, ranIn, write } = await startFleet(cleanup, { waves })
+      const released = (line: string) => shell(`${NODE} ${release.root}/bin/kobe.js node ${line}`)
+      await expectEnd(released(`${LINE} --context dev`), 0)
+      await expectEnd(kobe(LINE), 0, 'Round 1 of os-updates: Succeeded.')
+      expect(CONTEXTS.map(ranIn)).toEqual([3, 0, 3])
+      write('ops/change.yaml', stringify({ ...OPTIONS, change: 'other', waves }))
+      await expectEnd(released(`${LINE} --context dev`), 0)
+      await expectEnd(released(`${LINE} --abort`), 0)
+      await expectEnd(kobe(LINE), 0, 'Round 2 of other: Succeeded.')
+      expect(ranIn('prod')).toBe(6)
+    },
+  )
 
   test('a mistake in the file touches no cluster, and the guide works', async () => {
     await using cleanup = new AsyncDisposableStack()
@@ -146,7 +196,14 @@ describe.runIf(needs('kubectl'))('a file with waves', { timeout: 400_000 }, () =
     const { file = '', lines } = blocks.find((block) => block.file)!
     write(file, `${lines.join('\n').replace(/\d+h/g, '1s')}\nsettleTime: 0s\nsoak: 1s\n`)
     write('service-works.sh', '#!/bin/sh\n')
-    for (const block of blocks.filter(isCommands))
-      expectPrinted(block, await expectEnd(shell(block.lines.join('\n')), 0))
+    const [dryRun, round, approval, ...rest] = blocks.filter(isCommands)
+    const follow = async (block = dryRun!, run = shell(block.lines.join('\n'))) =>
+      expectPrinted(block, await expectEnd(run, 0))
+    await follow()
+    const run = shell(round!.lines.join('\n'))
+    await run.says('prod needs an approval')
+    await follow(approval)
+    await follow(round, run)
+    for (const block of rest) await follow(block)
   })
 })

@@ -42,7 +42,8 @@ type Turn = Pick<ChangedNode, 'changedAt' | 'hasSucceeded'>
 
 function turnInRecord({ mark, record }: Source, node: Node): Turn | undefined {
   const command = record?.commands.get(node.metadata.name)
-  if (!hasBegun(command) || isFinished(command) || !isSameCommand(command.digest, mark.digest)) return undefined
+  if (!hasBegun(command) || isFinished(command) || command.wasDown) return undefined
+  if (!isSameCommand(command.digest, mark.digest)) return undefined
   const changedAt = momentOf(command.startedAt, 0)
   const isSameNode = record?.options.recreates || (command.nodeId ?? idOf(node)) === idOf(node)
   return isSameNode && changedAt >= momentOf(mark.startedAt, 0) ? { changedAt, hasSucceeded: false } : undefined
@@ -56,12 +57,11 @@ function turnInReceipt({ change, mark }: Source, node: Node): Turn | undefined {
   return isChanged ? { changedAt: momentOf(begunAt, 0), hasSucceeded: false } : undefined
 }
 
-/** The time of a condition has whole seconds. */
-const ROUNDING_MS = 1_000
-
-function readinessOf(node: Node, now: number): Pick<ChangedNode, 'downSince' | 'backAt'> {
+/** A kubelet dates its conditions by the node's clock, which the command may have broken. */
+function readinessOf(node: Node, { changedAt }: Turn, now: number): Pick<ChangedNode, 'downSince' | 'backAt'> {
   const since = findCondition(node.status?.conditions, 'Ready')?.lastTransitionTime
-  if (!hasReadyCondition(node)) return { downSince: Math.min(now, momentOf(since, now)), backAt: undefined }
+  if (!hasReadyCondition(node))
+    return { downSince: Math.min(now, Math.max(changedAt, momentOf(since, now))), backAt: undefined }
   const at = momentOf(since, 0)
   // A time that lies ahead comes from a node with a wrong clock, and would count as news again and again.
   const isNews = at > momentOf(lastTurnOf(node)?.time, 0) && at <= now
@@ -76,7 +76,7 @@ function changedNode(source: Source, node: Node, turn: Turn): ChangedNode {
     name: node.metadata.name,
     uid: node.metadata.uid,
     ...turn,
-    ...readinessOf(node, source.now),
+    ...readinessOf(node, turn, source.now),
     isSuspect: receiptFor(node, source.change)?.outcome === 'Suspect' || (isOwn && isSuspectOfRun(node)),
     hasFailedOtherwise: !isOwn && turn.hasSucceeded && (outcome !== 'Succeeded' || isSuspectOfRun(node)),
     hasRebooted: turn.hasSucceeded && finalBootId !== currentBootId(node),
@@ -87,9 +87,7 @@ function changedNode(source: Source, node: Node, turn: Turn): ChangedNode {
 export function changedNodes(source: Source, nodes: readonly Node[]): ChangedNode[] {
   return nodes.flatMap((node) => {
     const turn = isLeaving(node.spec) ? undefined : (turnInRecord(source, node) ?? turnInReceipt(source, node))
-    const changed = turn && changedNode(source, node, turn)
-    const wasDown = changed?.downSince !== undefined && changed.downSince + ROUNDING_MS < changed.changedAt
-    return changed === undefined || (wasDown && !changed.hasSucceeded) ? [] : changed
+    return turn ? changedNode(source, node, turn) : []
   })
 }
 

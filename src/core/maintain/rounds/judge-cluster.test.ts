@@ -77,6 +77,7 @@ function verdictOf({ mark: more, ...changes }: Omit<Partial<ClusterObserved>, 'm
   return remarks.length > 0 ? 'passes with a remark' : 'passes'
 }
 
+const NOT_BEGUN = { turn: { outcome: 'Failed' } }
 const FAILED = { turn: { outcome: 'Failed', begunAt: ago(305) } }
 
 test.each<[string, string, Parameters<typeof verdictOf>[0]]>([
@@ -87,7 +88,8 @@ test.each<[string, string, Parameters<typeof verdictOf>[0]]>([
   ['such a node in the last wave', 'stops', { ...beside(down('a', 30)), laterWaves: 'None' }],
   ['such a node after a later wave has begun', 'rejects', { ...beside(down('a', 30)), laterWaves: 'Begun' }],
   ['a node that has died in its turn', 'rejects', beside(down('a', 304, FAILED))],
-  ['a node that was down before its turn', 'passes with a remark', beside(down('a', 350, FAILED))],
+  ['a node that was down before its turn', 'passes with a remark', beside(down('a', 350, NOT_BEGUN))],
+  ['a dead node whose clock is behind', 'rejects', beside(down('a', 350, FAILED))],
   ['a command that has only failed', 'passes', beside(changed('a', FAILED))],
   ['a suspect node', 'rejects', beside(changed('a', { turn: { outcome: 'Suspect' } }))],
   [
@@ -134,7 +136,7 @@ test.each<[string, string, Parameters<typeof verdictOf>[0]]>([
   ['a check that has recovered', 'bakes anew', { mark: { trouble: stored(10, 'Check') } }],
   ['a failed check that is not run again', 'stops', { mark: { trouble: stored(10, 'Check') }, check: undefined }],
   ['a failed check and a deleted node', 'rejects', { ...beside(), mark: { trouble: stored(10, 'Check') } }],
-  ['the victim of an earlier command', 'stops', { ...beside(down('a', 350, FAILED)), rejections: [REJECTION] }],
+  ['the victim of an earlier command', 'stops', { ...beside(down('a', 350, NOT_BEGUN)), rejections: [REJECTION] }],
   ['a dead node that an approval has set aside', 'passes', { ...beside(down('a', 99)), rejections: APPROVED }],
   ['another dead node after that approval', 'rejects', { ...beside(down('b', 99)), rejections: APPROVED }],
 ])('a cluster with %s %s', (_name, verdict, changes) => expect(verdictOf(changes)).toBe(verdict))
