@@ -14,7 +14,8 @@
  *   --way NAME      only the seeds of this way, such as rotation or scale-down
  *   --trace         print what happens, and do not shrink
  * `npm run explore -- nights`: generated months of unattended patching. It takes --seeds, --seed and --trace too.
- * `npm run explore -- waves`: generated fleets, through which one file takes a change. It takes the same options.
+ * `npm run explore -- waves`: generated fleets, through which a schedule takes a change for months. It takes the same options.
+ *   --nights N      how many nights each fleet lives through (default: 75)
  * Options of all but the last four:
  *   --mutants       instead: plant one defect after the other and see that each is caught
  *   --update        instead: write the golden logs anew
@@ -60,6 +61,7 @@ export async function main(args: readonly string[]): Promise<number> {
       trace: { type: 'boolean', default: false },
       'no-shrink': { type: 'boolean', default: false },
       way: { type: 'string' },
+      nights: { type: 'string' },
     },
   })
   if (positionals[0] === 'crash') return crash(values)
@@ -99,7 +101,8 @@ async function crash({ scenario, fault, json }: CrashValues): Promise<number> {
 }
 
 type ClustersValues = Record<'seed' | 'seeds', string> &
-  Record<'trace' | 'json' | 'no-shrink', boolean> & { way?: string | undefined }
+  Record<'trace' | 'json' | 'no-shrink', boolean> &
+  Partial<Record<'way' | 'nights', string | undefined>>
 
 async function clusters(values: ClustersValues): Promise<number> {
   const [first, seeds] = [values.seed.split(',').map(Number), Number(values.seeds)]
@@ -113,10 +116,11 @@ async function clusters(values: ClustersValues): Promise<number> {
   return 2
 }
 
-async function stories(run: typeof runNights, { seed, seeds, trace, json }: ClustersValues): Promise<number> {
-  if (/^\d+$/.test(seed) && /^[1-9]\d*$/.test(seeds))
-    return await run({ seeds: Array.from({ length: Number(seeds) }, (_, at) => Number(seed) + at), trace, json })
-  console.error('--seed and --seeds take whole numbers, and at least one seed must run')
+async function stories(run: typeof runNights, { seed, seeds, nights, trace, json }: ClustersValues): Promise<number> {
+  const all = Array.from({ length: Number(seeds) }, (_, at) => Number(seed) + at)
+  if (/^\d+$/.test(seed) && [seeds, nights ?? '1'].every((count) => /^[1-9]\d*$/.test(count)))
+    return await run({ seeds: all, nights: nights === undefined ? undefined : Number(nights), trace, json })
+  console.error('--seed, --seeds and --nights take whole numbers, and at least one seed and one night must run')
   return 2
 }
 
