@@ -15,7 +15,7 @@
  *   --trace         print what happens, and do not shrink
  * `npm run explore -- nights`: generated months of unattended patching. It takes --seeds, --seed and --trace too.
  * `npm run explore -- waves`: generated fleets, through which a schedule takes a change for months. It takes the same options.
- *   --nights N      how many nights each fleet lives through (default: 75)
+ *   --nights N      how many nights each fleet lives through (default: 66)
  * Options of all but the last four:
  *   --mutants       instead: plant one defect after the other and see that each is caught
  *   --update        instead: write the golden logs anew

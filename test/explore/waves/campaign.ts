@@ -5,13 +5,22 @@ import type { Wave } from '../../../src/core/maintain/rounds/round.ts'
 import { seededRandom } from '../../support/fixtures/seeded-random.ts'
 import type { ClusterSize } from '../../support/harness/virtual-round.ts'
 
-export const NIGHTS = 75
+export const NIGHTS = 66
 export const HOUR_MS = 3_600_000
 /** A window has to outlast the five minutes after which Kobe takes trouble seriously. */
 export const WINDOW_MS = 420_000
 export const NODE_TIMEOUT_MS = 180_000
 
-const FLAWS = ['fails', 'killsNode', 'killsNode', 'killsNode', 'breaksPods', 'breaksPods', 'failsCheck'] as const
+const FLAWS = [
+  'fails',
+  'killsNode',
+  'killsNode',
+  'killsNode',
+  'breaksPods',
+  'breaksPods',
+  'failsCheck',
+  'failsCheck',
+] as const
 const MISHAPS = [
   ...(['killed', 'killed', 'silent', 'stopped', 'frozen', 'frozenForDays', 'secondPerson', 'startsLate'] as const),
   ...(['abort', 'byHand', 'editsScript', 'editsWaves', 'holiday'] as const),
@@ -89,14 +98,20 @@ class Dice {
   oneOf = <const T>(values: readonly T[]): T => values[this.below(values.length)]!
 }
 
-function wavesOf({ below, oneIn, oneOf }: Dice, contexts: readonly string[]): Campaign['waves'] {
+function wavesOf(
+  { below, oneIn, oneOf }: Dice,
+  contexts: readonly string[],
+  flaw: Flaw | undefined,
+): Campaign['waves'] {
   const groups: string[][] = []
   for (const [at, context] of contexts.entries())
     if (at === 0 || (groups.length === 1 && at === contexts.length - 1) || oneIn(2)) groups.push([context])
     else groups.at(-1)!.push(context)
+  // Harm that comes late mostly gets a bake time in which it can show.
+  const isLate = (own: readonly string[]): boolean => !!flaw && flaw.afterMs > HOUR_MS && own.includes(flaw.context)
   return groups.map((own, at) => ({
     contexts: own,
-    bakeMs: oneOf([0, 6, 20, 20, 40, 40]) * HOUR_MS,
+    bakeMs: oneOf(isLate(own) ? [20, 40, 40, 64] : [0, 6, 20, 40]) * HOUR_MS,
     maxClusters: 1 + below(2),
     requireProof: !oneIn(8),
     needsApproval: at > 0 && oneIn(5),
@@ -105,21 +120,21 @@ function wavesOf({ below, oneIn, oneOf }: Dice, contexts: readonly string[]): Ca
 
 function flawOf({ oneIn, oneOf }: Dice, contexts: readonly string[], night: number): Flaw {
   const kind = oneOf(FLAWS)
-  const comesAndGoes = (kind === 'breaksPods' || kind === 'failsCheck') && oneIn(2)
+  const comesAndGoes = (kind === 'breaksPods' || kind === 'failsCheck') && !oneIn(3)
   // Harm that begins after 23 hours covers the next window, and harm that begins after 5 is over by then.
-  const hours = comesAndGoes ? oneOf([5, 23, 23]) : oneOf([0, 0, 1 / 80, 3, 15, 30])
+  const hours = comesAndGoes ? oneOf([5, 23, 23, 23]) : oneOf([0, 0, 1 / 80, 3, 15, 30])
   return {
-    ...{ kind, night, context: oneIn(3) ? oneOf(contexts) : contexts[0]! },
+    ...{ kind, night, context: oneIn(4) ? oneOf(contexts) : contexts[0]! },
     ...{
       afterMs: hours * HOUR_MS,
       isOfOneKind: oneIn(3),
-      everyMs: comesAndGoes ? oneOf([1, 2, 9]) * DAY_MS : undefined,
+      everyMs: comesAndGoes ? oneOf([1, 2, 9, 9]) * DAY_MS : undefined,
     },
   }
 }
 
 function responseOf({ below, oneIn, oneOf }: Dice): Response {
-  const correctsAt = oneOf([1, 5, 9, 9])
+  const correctsAt = oneOf([1, 6, 9, 9, 9])
   return {
     ...{ remedy: oneOf(['repaired', 'deleted', 'rebuilt']), repairsAt: oneOf([0, 1, 2, 2, 3]), uncordons: oneIn(2) },
     ...{ decision: oneOf(['approves', 'aborts', undefined, undefined]), decidesAt: 2 + below(3) },
@@ -152,11 +167,11 @@ export function generateCampaign(seed: number, nights = NIGHTS): Campaign {
   const sizes = Object.fromEntries(
     contexts.map((context) => [context, { workers: oneOf([2, 2, 3, 3, 4]), replicas: 4 }]),
   )
-  const waves = wavesOf(dice, contexts)
   const isAppliedOnce = oneIn(6)
   // Little happens between two rounds, so trouble comes when one is due. The last month is left for the recovery.
   const startOfRound = (): number => (isAppliedOnce ? 0 : 31 * below(Math.max(1, Math.floor(nights / 31))))
-  const flaw = oneIn(3) ? undefined : flawOf(dice, contexts, startOfRound())
+  const flaw = oneIn(4) ? undefined : flawOf(dice, contexts, startOfRound())
+  const waves = wavesOf(dice, contexts, flaw)
   const mishaps = Array.from({ length: below(4) * Math.ceil(nights / 120) }, () => ({
     ...{ kind: oneOf(MISHAPS), context: oneOf(contexts), night: startOfRound() + oneOf([0, 0, 0, 1, 2]) },
     ...{ atMs: below(WINDOW_MS / 2), forMs: oneOf([20_000, 90_000, 420_000]), nights: oneOf([3, 40, 70]) },

@@ -47,6 +47,7 @@ export interface Line {
   readonly verb: 'maintain' | 'abort' | 'approve'
   readonly only: string | undefined
   readonly retry: readonly string[]
+  readonly assumeDone: readonly string[]
   /** The file, as it was when the process began. */
   readonly script: number
   readonly waves: Campaign['waves']

@@ -29,6 +29,7 @@ function runOf(life: Life, line: Line, context: string): VirtualRun {
     content: edits === 'content' ? `text ${script}` : '',
     words: usesRoundStart ? ['--snapshot={round-start}'] : [],
     retry: line.retry,
+    assumeDone: line.assumeDone,
     // A person who works on one cluster does so by day.
     windows: line.only ? [] : [WINDOW],
     receivers: RECEIVERS,
@@ -48,18 +49,18 @@ function runOf(life: Life, line: Line, context: string): VirtualRun {
   }
 }
 
-export function start(life: Life, asked: Partial<Pick<Line, 'verb' | 'only' | 'retry'>> = {}): Line {
+export function start(life: Life, asked: Partial<Pick<Line, 'verb' | 'only' | 'retry' | 'assumeDone'>> = {}): Line {
   const { story, fleet, script, waves } = life
-  const { verb = 'maintain', only, retry = [] } = asked
+  const { verb = 'maintain', only, retry = [], assumeDone = [] } = asked
   const line: Line = {
-    ...{ verb, only, retry, script, waves, from: fleet.clock.now(), to: Infinity, end: 'Killed' },
+    ...{ verb, only, retry, assumeDone, script, waves, from: fleet.clock.now(), to: Infinity, end: 'Killed' },
     ...{ error: '', text: '', messages: [], hasCalledHeartbeat: false, cordoned: [] },
   }
   const process = startRound(fleet, {
     ...{ waves, runIn: (context) => runOf(life, line, context), approves: verb === 'approve' },
     ...(only && { only, forMs: WINDOW_MS }),
     ...(verb === 'abort' && { mode: 'abort' }),
-    ...(retry.length > 0 && { mode: 'resume' }),
+    ...(retry.length + assumeDone.length > 0 && { mode: 'resume' }),
     isEdited: life.isEdited && verb === 'maintain',
   })
   story.lines.push(line)

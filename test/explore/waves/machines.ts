@@ -96,13 +96,15 @@ function retire(life: Life, machine: Machine, end: 'deleted' | 'rebuilt'): void 
   life.broken.delete(machine)
 }
 
+export const uncordon = (life: Life, machine: Machine): void => patch(life, machine, { spec: { unschedulable: null } })
+
 /** Repairs a machine, or puts a new one in its place. That has the old name if it is rebuilt. */
 export function applyRemedy(life: Life, machine: Machine): void {
   const { remedy, uncordons } = life.story.campaign.response
   if (machine.goneAt < Infinity) return
   if (remedy === 'repaired' || harmsOn(life, machine).some(({ kind }) => kind === 'check')) {
     cure(life, machine, 'repaired')
-    if (uncordons && life.running.size === 0) patch(life, machine, { spec: { unschedulable: null } })
+    if (uncordons && life.running.size === 0) uncordon(life, machine)
     return
   }
   retire(life, machine, remedy)

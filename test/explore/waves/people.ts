@@ -5,7 +5,7 @@ import type { Mishap } from './campaign.ts'
 import { isWhole, type Line } from './chronicle.ts'
 import type { Life } from './life.ts'
 import { perform } from './lines.ts'
-import { applyRemedy, openHarms } from './machines.ts'
+import { applyRemedy, machinesIn, openHarms, uncordon } from './machines.ts'
 
 export const REJECTED = 'is rejected'
 
@@ -55,10 +55,22 @@ async function respondToHarm(life: Life): Promise<void> {
   editAfterHarm(life, noon)
 }
 
-function retryOf({ error }: Line): Pick<Line, 'only' | 'retry'> | undefined {
+/** Does what an error advises for single nodes. A node that can get the command again is not assumed to have had it. */
+async function decideOnNodes(life: Life, { error }: Line): Promise<void> {
   const only = [...error.matchAll(/--context (c\d)/g)].at(-1)?.[1]
-  const retry = [...new Set(error.match(/(?<=--retry )worker-\d+/g))]
-  return only && retry.length > 0 ? { only, retry } : undefined
+  if (only === undefined) return
+  const after = (words: string): string[] => [
+    ...new Set(
+      error.matchAll(new RegExp(`${words} (worker-\\d+(, worker-\\d+)*)`, 'g')).flatMap((one) => one[1]!.split(', ')),
+    ),
+  ]
+  const present = machinesIn(life, only)
+  const retry = after('--retry')
+  const assumeDone = after('--assume-done').filter(
+    (name) => !retry.includes(name) && !present.some(({ node }) => node === name),
+  )
+  if (retry.length + assumeDone.length > 0) await perform(life, { only, retry, assumeDone })
+  else for (const machine of present) if (after('uncordon').includes(machine.node)) uncordon(life, machine)
 }
 
 /** A rejection of a script that they trust is lifted only after three nights, so that the judge sees it hold. */
@@ -67,18 +79,16 @@ const PATIENCE = 3
 async function followAdvice(life: Life): Promise<void> {
   const nights = life.story.lines.filter((one) => isWhole(one) && one.end !== 'Killed' && one.script === life.script)
   const last = nights.at(-1)
-  if (last === undefined || last.to < life.fleet.clock.now() - DAY_MS || life.isEdited) return
+  if (last === undefined || last.to < life.fleet.clock.now() - DAY_MS) return
   const isTrusted = life.script !== life.badScript || noonsSinceHarm(life) === 0
-  const retry = retryOf(last)
   if (last.error.includes(REJECTED)) {
     const rejected = nights.slice(-PATIENCE).filter(({ error }) => error.includes(REJECTED))
     if (isTrusted && rejected.length === PATIENCE) await perform(life, { verb: 'approve' })
-  } else if (retry) {
-    if (isTrusted) await perform(life, retry)
-  } else if (last.text.includes('kobe node approve')) {
-    const only = /kobe node approve[^;`]*?--context (c\d)/.exec(last.text)?.[1]
-    await perform(life, { verb: 'approve', only })
+    return
   }
+  const only = /kobe node approve[^;`]*?--context (c\d)/.exec(last.text)?.[1]
+  if (only) await perform(life, { verb: 'approve', only })
+  else if (isTrusted) await decideOnNodes(life, last)
 }
 
 async function interfere(life: Life, { kind, context }: Mishap): Promise<void> {

@@ -10,8 +10,15 @@ import { liveCampaign } from './live-campaign.ts'
 
 type Event = [at: number, text: string]
 
-const titleOf = ({ verb, only, retry }: Line): string =>
-  [verb, only && `--context ${only}`, ...retry.map((node) => `--retry ${node}`)].filter(Boolean).join(' ')
+const titleOf = ({ verb, only, retry, assumeDone = [] }: Line): string =>
+  [
+    verb,
+    only && `--context ${only}`,
+    ...retry.map((node) => `--retry ${node}`),
+    ...assumeDone.map((node) => `--assume-done ${node}`),
+  ]
+    .filter(Boolean)
+    .join(' ')
 
 /** Leaves out the nights that changed nothing, and ended as the line before did. */
 function eventsOfLines({ lines, calls }: Story): Event[] {
