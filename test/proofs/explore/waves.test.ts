@@ -9,8 +9,7 @@ import { liveCampaign } from '../../explore/waves/live-campaign.ts'
 import { NODE, ROOT } from '../../support/run.ts'
 
 test.for(Array.from({ length: 12 }, (_, at) => at + 1))('the campaign of seed %i has no violation', async (seed) => {
-  const campaign = generateCampaign(seed)
-  expect(judgeWaves(campaign, await liveCampaign(campaign))).toEqual([])
+  expect(judgeWaves(await liveCampaign(generateCampaign(seed)))).toEqual([])
 })
 
 test.for(RULES)('a planted defect trips the rule %s', async (rule) => {
