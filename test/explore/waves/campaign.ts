@@ -70,7 +70,7 @@ export interface Campaign {
   readonly seed: number
   readonly nights: number
   readonly sizes: Readonly<Record<string, ClusterSize>>
-  readonly waves: readonly (Wave & { readonly needsApproval?: boolean })[]
+  readonly waves: readonly Wave[]
   /** It is undefined for a change that is applied once. */
   readonly periodMs: number | undefined
   readonly maxFailed: number

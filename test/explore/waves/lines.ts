@@ -43,7 +43,7 @@ function runOf(life: Life, line: Line, context: string): VirtualRun {
     answer: async () => Number(openHarms(life).some(({ cause }) => cause.machine.context === context)),
     command(node, call) {
       const machine = story.machines.findLast((one) => one.context === context && one.node === node)!
-      const roundStart = usesRoundStart ? (call as { roundStart?: string }).roundStart : undefined
+      const roundStart = usesRoundStart ? call.roundStart : undefined
       return runCommand(life, { machine, script, roundStart, at: fleet.clock.now(), line })
     },
   }
