@@ -116,15 +116,14 @@ const hasEndedRound = (line: Line): boolean => (isWhole(line) && line.end === 'S
  */
 export const earliestStart = (chronicle: Chronicle, at: number): number => startAfter(chronicle, at, hasEndedRound)
 
-export const latestStart = (chronicle: Chronicle, at: number): number =>
-  startAfter(
-    chronicle,
-    at,
-    (line) =>
-      hasEndedRound(line) ||
-      ['Succeeded', 'Blocked', 'Killed'].includes(line.end) ||
-      /lack the change/.test(line.error),
-  )
+const mayHaveEndedRound = (line: Line): boolean =>
+  hasEndedRound(line) || ['Succeeded', 'Blocked', 'Killed'].includes(line.end) || /lack the change/.test(line.error)
+
+/** A night that ends an old round begins the next one itself. */
+export function latestStart(chronicle: Chronicle, at: number): number {
+  const renewal = chronicle.lines.findLast((one) => one.from <= at && one.text.includes('ends round'))
+  return Math.max(renewal?.from ?? 0, startAfter(chronicle, at, mayHaveEndedRound))
+}
 
 /** Returns since when the machine needs the script, by its last success before `at`. */
 export function dueSince(story: Story, machine: Machine, script: number, at: number): number {

@@ -1,7 +1,7 @@
 /** Judges whether the change gets to the nodes, and what users are told if it does not: the rules Arrival and NoStarving. */
 
 import { DAY_MS } from '../../../src/base/day.ts'
-import { dueSince, isSilent, isWhole, type Line, nameOf, type Story } from './chronicle.ts'
+import { dueSince, isSilent, isWhole, type Line, type Machine, nameOf, type Story } from './chronicle.ts'
 
 /** Returns how long a node may stay due while nothing goes wrong: for the open round, its own, and one more bake time. */
 function allowanceOf({ waves }: Line): number {
@@ -60,17 +60,24 @@ const warnsOf = ({ messages }: Line, context: string): boolean =>
       event !== 'Succeeded' && new RegExp(String.raw`\b${context}\b(?!: (Finished|Baking|Idle))`).test(message),
   )
 
-/** A round that has passed a cluster just before it became due may wait for a whole period before it is ended. */
+const MARGIN_MS = 3 * DAY_MS
+
+/**
+ * A node that has been due for nearly a period has missed that period's change. One that has just joined may wait a little
+ * longer, because the round that it has missed is ended only after a period.
+ */
 export function judgeStarving(story: Story): string[] {
   const { periodMs } = story.campaign
   if (periodMs === undefined) return []
   const nights = story.lines.filter(isWhole)
-  return nights.flatMap(({ to, script }) => {
-    const from = to - periodMs - 3 * DAY_MS
-    return story.machines
-      .filter((one) => one.goneAt > to && dueSince(story, one, script, to) < from)
-      .filter(({ context }) => !isSilent(story, context, from, to))
-      .filter(({ context }) => !nights.some((one) => one.to >= from && one.to <= to && warnsOf(one, context)))
-      .map((one) => `${nameOf(one)} has been due for over a period, and no message has named its cluster`)
-  })
+  function starves(machine: Machine, { to, script }: Line): boolean {
+    const { context, joinedAt, goneAt } = machine
+    const due = dueSince(story, machine, script, to)
+    const from = to - periodMs! + (due === joinedAt ? -MARGIN_MS : MARGIN_MS)
+    if (goneAt <= to || due >= from || isSilent(story, context, from, to)) return false
+    return !nights.some((one) => one.to >= from && one.to <= to && warnsOf(one, context))
+  }
+  return nights
+    .flatMap((night) => story.machines.filter((one) => starves(one, night)))
+    .map((one) => `${nameOf(one)} has missed the change of a period, and no message has named its cluster`)
 }
