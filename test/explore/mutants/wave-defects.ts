@@ -1,7 +1,7 @@
-/** Defects to plant in a round. Each trips one rule of the judge of the waves, in the campaign of the seed in `worlds`. */
+/** Defects to plant in a round. Each trips one rule of the judge of the waves, in the campaign of the seed in `worlds`, within its `nights`. */
 import type { PlantedDefect } from './planted-defect.ts'
 
-export const WAVE_DEFECTS: readonly PlantedDefect[] = [
+export const WAVE_DEFECTS: readonly (PlantedDefect & { readonly nights?: number })[] = [
   {
     name: 'a bake time is over at once',
     breaks: 'Gate',
@@ -9,6 +9,7 @@ export const WAVE_DEFECTS: readonly PlantedDefect[] = [
     find: 'momentOf(bakesFrom, -bakeMs) + bakeMs',
     replace: '0',
     worlds: ['14'],
+    nights: 5,
   },
   {
     name: 'a freeze holds only its own cluster',
@@ -33,6 +34,7 @@ export const WAVE_DEFECTS: readonly PlantedDefect[] = [
     find: 'roundStart === round.roundStart &&',
     replace: 'false &&',
     worlds: ['9'],
+    nights: 20,
   },
   {
     name: 'the end of the time counts as the end of the round',
@@ -40,7 +42,8 @@ export const WAVE_DEFECTS: readonly PlantedDefect[] = [
     file: 'src/runs/rounds/end-round.ts',
     find: "end.isDone ? { verdict: 'Succeeded' }",
     replace: "true ? { verdict: 'Succeeded' }",
-    worlds: ['35'],
+    worlds: ['14'],
+    nights: 5,
   },
   {
     name: 'a rejection holds nothing',
@@ -49,6 +52,7 @@ export const WAVE_DEFECTS: readonly PlantedDefect[] = [
     find: 'isAbout(one, round) && holds(one, round)',
     replace: 'false',
     worlds: ['31'],
+    nights: 8,
   },
   {
     name: 'a round is never too old',

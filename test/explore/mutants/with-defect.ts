@@ -12,4 +12,5 @@ const run =
     ? (await import('../nights/run-nights.ts')).runNights
     : (await import('../waves/run-waves.ts')).runWaves
 requirePlanted()
-await run({ seeds: (seeds.length > 0 ? seeds : defect.worlds).map(Number), trace: false, json: true })
+const { nights } = defect as { nights?: number }
+await run({ nights, seeds: (seeds.length > 0 ? seeds : defect.worlds).map(Number), trace: false, json: true })
