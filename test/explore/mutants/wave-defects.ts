@@ -34,7 +34,7 @@ export const WAVE_DEFECTS: readonly (PlantedDefect & { readonly nights?: number 
     find: 'roundStart === round.roundStart &&',
     replace: 'false &&',
     worlds: ['9'],
-    nights: 20,
+    nights: 30,
   },
   {
     name: 'the end of the time counts as the end of the round',
