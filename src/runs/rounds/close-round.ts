@@ -2,26 +2,32 @@
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { newRejection, rejectionOf } from '../../core/maintain/rounds/decisions.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
-import { latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
+import { laterWavesOf, latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { askUser } from '../require-rights.ts'
 import { type Outcome, performRun } from '../run.ts'
 import { notify } from './end-round.ts'
 import type { RoundOutcome } from './round-caller.ts'
-import { RoundJudge } from './round-judge.ts'
+import { markIn, RoundJudge } from './round-judge.ts'
 import { readRows } from './round-status.ts'
 import { marksIn, refreshAll, type Venue } from './venue.ts'
 
 type Ended = NonNullable<RoundMark['ended']>
 
 /** Marks the round as ended in each cluster that it has reached. One mark suffices, so a cluster that does not answer is left as it is. */
-async function endMarks({ watches, caller }: Venue, { number }: Round, ended: Ended): Promise<void> {
+async function endMarks({ asked, watches, caller }: Venue, round: Round, ended: Ended): Promise<void> {
   for (const watch of watches.filter(({ state }) => !state.silence)) {
+    // A change that is applied once keeps its evidence for a further round anyway.
+    const isAwaited =
+      !round.isAppliedOnce && laterWavesOf(watch.context, asked.waves, round, markIn(watches)) === 'Waiting'
+    const asEnded = (mark: RoundMark): RoundMark =>
+      omitUndefined<RoundMark>({ ...mark, ended, firstRound: isAwaited ? (mark.firstRound ?? mark.number) : undefined })
     const isMarked = await watch.update(({ mark }) =>
-      mark?.number === number && !mark.ended ? { mark: { ...mark, ended } } : undefined,
+      mark?.number === round.number && !mark.ended ? { mark: asEnded(mark) } : undefined,
     )
     if (!isMarked)
       caller.say(

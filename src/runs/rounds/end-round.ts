@@ -81,13 +81,24 @@ function causesOf(error: RunError | undefined, { failedIn, wait, expiry }: Endin
   return [...new Set([cause ?? [], expiry ? describeError(expiry) : [], isUntold ? wait.message : []].flat())]
 }
 
+/** A round that is held up also holds the nodes that have become due in its finished clusters. */
+function describeHeld(rows: readonly ClusterRow[], { isDone }: Ending): string[] {
+  const held = rows.filter(
+    ({ state, nodes, left }) =>
+      state === 'Finished' &&
+      nodes.some((one) => one.state === 'Overdue' && !left.some(({ node }) => node === one.name)),
+  )
+  const contexts = held.map(({ context }) => context).join(', ')
+  return isDone || held.length === 0 ? [] : [`Overdue nodes in ${contexts} have to wait until this round has ended`]
+}
+
 function eventOf({ verdict, error }: Judgement, rows: readonly ClusterRow[], { asked }: Venue, end: Ending): LastEvent {
   const isUrgent =
     verdict === 'Blocked' || (verdict === 'Refused' && asked.request.isScheduled && !error?.advice.waitsFor)
   return omitUndefined<LastEvent>({
     event: verdict,
     reason: error ? NodeReason.PreflightFailed : NodeReason.Healthy,
-    message: [...causesOf(error, end), ...rows.map(describeRow)].join('. '),
+    message: [...causesOf(error, end), ...describeHeld(rows, end), ...rows.map(describeRow)].join('. '),
     urgent: isUrgent || undefined,
     remedy: end.failedIn === undefined ? error?.advice.fix : fixInRound(error?.advice.fix, end.failedIn),
   })
@@ -102,7 +113,8 @@ export async function notify(
   const { change, reason } = asked.request.options
   const name = asked.only ?? watches.map(({ context }) => context).join(', ')
   // A line for one cluster says nothing about the schedule, and a cluster's run that has failed has paged somebody already.
-  const isSound = asked.only === undefined && !rows.some(({ state }) => state === 'Failed' || state === 'Unhealthy')
+  const isWell = end.isIdle === true || !rows.some(({ state }) => state === 'Failed' || state === 'Unhealthy')
+  const isSound = asked.only === undefined && isWell
   const isPaged = end.failedIn !== undefined
   const notifier = new RunNotifier({
     receivers: caller.receivers.filter(({ type, isHeartbeat }) =>

@@ -17,7 +17,7 @@ import { type ClusterObserved, type Judgement, judgeCluster } from '../../core/m
 import type { ClusterState, RoundObserved } from '../../core/maintain/rounds/plan-round.ts'
 import { type Round, usesRoundStart } from '../../core/maintain/rounds/round.ts'
 import { rejectedError, type Wording } from '../../core/maintain/rounds/round-errors.ts'
-import { hasBegunIn, hasReached, isFinishedIn, type RoundMark } from '../../core/maintain/rounds/round-mark.ts'
+import { hasReached, isFinishedIn, laterWavesOf, type RoundMark } from '../../core/maintain/rounds/round-mark.ts'
 import { MAX_OUTAGE_MS } from '../../core/maintain/run-life.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import { RunChecks } from '../run-checks.ts'
@@ -51,6 +51,11 @@ export const wordingOf = ({ request, approveLine = 'kobe node approve --file FIL
 
 export const decisionsIn = (watches: readonly ClusterWatch[], ...more: Decisions[]): Decisions =>
   mergeDecisions([...watches.flatMap(({ reading }) => reading?.decisions ?? []), ...more])
+
+export const markIn =
+  (watches: readonly ClusterWatch[]) =>
+  (context: string): RoundMark | undefined =>
+    watches.find((one) => one.context === context)?.reading?.mark
 
 export class RoundJudge {
   round: Round
@@ -186,7 +191,9 @@ export class RoundJudge {
 
   /** Another change's run takes nodes down on purpose, so the cluster is judged again only after it. */
   #isJudged({ reading, state }: ClusterWatch): boolean {
-    return hasReached(reading?.mark, this.round) && !reading?.mark?.ended && !reading?.isBusyOtherwise && !state.silence
+    const { mark, isBusyOtherwise } = reading ?? {}
+    const matters = !mark?.ended || (mark.ended !== 'Aborted' && mark.firstRound !== undefined)
+    return hasReached(mark, this.round) && matters && !isBusyOtherwise && !state.silence
   }
 
   #isFinished({ reading }: ClusterWatch): boolean {
@@ -201,14 +208,10 @@ export class RoundJudge {
   }
 
   #wavesAround({ context }: ClusterWatch): Pick<ClusterObserved, 'requireProof' | 'laterWaves'> {
-    const [wave, ...rest] = this.#asked.waves.slice(
-      this.#asked.waves.findIndex(({ contexts }) => contexts.includes(context)),
-    )
-    const later = this.#watches.filter((one) => rest.some(({ contexts }) => contexts.includes(one.context)))
-    const hasBegun = later.some(({ reading }) => hasBegunIn(reading?.mark, this.round))
+    const { waves } = this.#asked
     return {
-      requireProof: wave?.requireProof !== false,
-      laterWaves: hasBegun ? 'Begun' : rest.length > 0 ? 'Waiting' : 'None',
+      requireProof: waves.find(({ contexts }) => contexts.includes(context))?.requireProof !== false,
+      laterWaves: laterWavesOf(context, waves, this.round, markIn(this.#watches)),
     }
   }
 

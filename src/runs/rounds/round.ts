@@ -22,6 +22,7 @@ import {
   latestRound,
   type RoundMark,
   roundToWorkOn,
+  storedRound,
   withRoundStart,
 } from '../../core/maintain/rounds/round-mark.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
@@ -32,7 +33,7 @@ import { type Ending, endRound } from './end-round.ts'
 import { previewAll, withRepeats } from './preview-round.ts'
 import type { ClusterPlan, RoundCaller, RoundOutcome, RoundRequest } from './round-caller.ts'
 import { RoundDriver } from './round-driver.ts'
-import { RoundJudge } from './round-judge.ts'
+import { type Role, RoundJudge } from './round-judge.ts'
 import { MAX_UNWATCHED_MS } from './round-status.ts'
 import { Seat } from './seat.ts'
 import { awaitNodes, inVenue, marksIn, reach, refreshAll, roundOf, type Venue } from './venue.ts'
@@ -82,15 +83,26 @@ function findRound(venue: Venue): Round {
 
 const DEFAULT_PERIOD_MS = 7 * DAY_MS
 
-/** Returns true if more than one period of the change has passed since that time. */
-const isPastPeriod = ({ asked, first }: Venue, time: string): boolean =>
-  first.cluster.clock.now() - momentOf(time, 0) > (parseDuration(asked.request.options.olderThan) ?? DEFAULT_PERIOD_MS)
+/** Returns true if more than so many periods of the change have passed since that time. */
+const isPastPeriod = ({ asked, first }: Venue, time: string, periods = 1): boolean =>
+  first.cluster.clock.now() - momentOf(time, 0) >
+  periods * (parseDuration(asked.request.options.olderThan) ?? DEFAULT_PERIOD_MS)
+
+/** A round that ended before its own nodes are due would leave them out of the next one, for a whole period. */
+const MAX_PERIODS = 1.25
+
+function isTooOld(venue: Venue, round: Round): boolean {
+  const marks = marksIn(venue).filter((mark) => hasReached(mark, round))
+  const areDue =
+    venue.asked.request.options.olderThan === undefined ||
+    marks.every(({ bakesFrom }) => bakesFrom === undefined || isPastPeriod(venue, bakesFrom))
+  return marks.some(({ startedAt }) => isPastPeriod(venue, startedAt, areDue ? 1 : MAX_PERIODS))
+}
 
 /** Returns the error of a night that ends its round, because the other clusters would otherwise never get the next change. */
 function expiryOf(venue: Venue, judge: RoundJudge): RunError | undefined {
   const { round } = judge
-  const begun = marksIn(venue).flatMap((mark) => (hasReached(mark, round) ? mark.startedAt : []))
-  if (round.isAppliedOnce || !begun.some((time) => isPastPeriod(venue, time))) return undefined
+  if (round.isAppliedOnce || !isTooOld(venue, round)) return undefined
   const lacking = venue.watches.filter(({ reading }) => !isFinishedIn(reading?.mark, round))
   const clusters = venue.watches.map((watch) =>
     new Seat(watch, round, lacking.includes(watch)).observe(judge.stateOf(watch)),
@@ -147,6 +159,8 @@ async function drive(
   return end
 }
 
+const roleOf = ({ request }: RoundRequest): Role => (request.isDryRun ? 'Previews' : 'Stores')
+
 const startOf = ({ first }: Venue, { decisions, round }: RoundJudge, isRetry: boolean): Decisions =>
   decisionsOfStart(decisions, round, isRetry, formatTimestamp(first.cluster.clock.now()))
 
@@ -182,6 +196,17 @@ async function planAndDrive(
   return await endRound(venue, judge, { ...time, ...(await drive(venue, judge, plans, time.until)), expiry })
 }
 
+/** The last command may have done harm since its round ended, or before somebody edited it. */
+async function judgeFormer(venue: Venue, judge: RoundJudge): Promise<void> {
+  const { asked, watches } = venue
+  const marks = marksIn(venue)
+  const round = storedRound(marks, judge.round.isAppliedOnce)
+  if (round === undefined || marks.some((mark) => hasReached(mark, round) && hasReached(mark, judge.round))) return
+  const former = new RoundJudge(asked, watches, round, roleOf(asked))
+  await former.judgeAll().finally(() => former.leave())
+  await judge.decide(former.decisions)
+}
+
 /** What has happened since the last process is judged first, and stored even if the user then declines the plan. */
 async function judgeAndDrive(
   venue: Venue,
@@ -191,6 +216,7 @@ async function judgeAndDrive(
   const { asked, caller } = venue
   const unwatched = describeUnwatched(venue, judge.round)
   if (unwatched) caller.say('Info', `${unwatched}.`)
+  await judgeFormer(venue, judge)
   await judge.judgeAll()
   const error = judge.rejectedError(startOf(venue, judge, asked.isEdited))
   if (error === undefined || asked.request.retry.length > 0)
@@ -208,7 +234,7 @@ async function maintain(venue: Venue): Promise<RoundOutcome> {
   if (request.mode === 'abort') return await abortRound(venue)
   const time = endOfWork({ request, ...first })
   await awaitNodes(venue)
-  const judge = new RoundJudge(asked, watches, findRound(venue), request.isDryRun ? 'Previews' : 'Stores')
+  const judge = new RoundJudge(asked, watches, findRound(venue), roleOf(asked))
   return await judgeAndDrive(venue, judge, time).finally(() => judge.leave())
 }
 

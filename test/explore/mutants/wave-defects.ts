@@ -55,12 +55,12 @@ export const WAVE_DEFECTS: readonly (PlantedDefect & { readonly nights?: number 
     nights: 8,
   },
   {
-    name: 'a round is never too old',
+    name: 'a node that has had the change is never due again',
     breaks: 'NoStarving',
-    file: 'src/runs/rounds/round.ts',
-    find: 'round.isAppliedOnce || !begun.some(',
-    replace: 'true || !begun.some(',
-    worlds: ['37'],
+    file: 'src/core/maintain/receipts.ts',
+    find: 'const since = olderThan === undefined ? 0 :',
+    replace: 'const since = true ? 0 :',
+    worlds: ['27'],
   },
   {
     name: 'the first restart of a bake time rejects the command',

@@ -118,6 +118,30 @@ test('no later command passes while the node that caused a rejection is down', (
     expect((await night()).message).toEqual(REJECTED)
   }))
 
+test('an edit of the script does not hide the node that it has killed since the last night', () =>
+  inGate(async ({ night, power, pass }) => {
+    await night()
+    power('worker-3', 'off')
+    await pass(DAY_MS)
+    const edited = { content: 'with a comment', options: { maxFailed: 1 } }
+    await night({}, edited)
+    await pass(DAY_MS)
+    expect((await night({}, edited)).error?.advice.why).toContain('worker-3 caused a rejection')
+  }))
+
+test('a node that dies after a round for which production was not due rejects the command', () =>
+  inGate(async ({ night, power, pass }) => {
+    const round = { waves: [waveOf(['dev']), waveOf(['prod'])] }
+    await night({ ...round, only: 'dev' })
+    await pass(2 * DAY_MS)
+    await night(round)
+    await pass(29 * DAY_MS)
+    expect(await night(round)).toMatchObject({ verdict: 'Succeeded', ran: 'dev dev dev' })
+    power('worker-3', 'off')
+    await pass(2 * DAY_MS)
+    expect(await night(round)).toMatchObject({ message: REJECTED, ran: '' })
+  }))
+
 test('nodes that are rebuilt while nobody watches void the proof, and the second time a person is told', () =>
   inGate(async ({ night, pass, rebuild }) => {
     await night()

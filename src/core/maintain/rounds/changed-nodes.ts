@@ -50,8 +50,9 @@ function turnInRecord({ mark, record }: Source, node: Node): Turn | undefined {
 }
 
 function turnInReceipt({ change, mark }: Source, node: Node): Turn | undefined {
-  const { digest, round, outcome, time, begunAt } = receiptFor(node, change) ?? {}
-  if (!isSameCommand(digest, mark.digest) || (round !== mark.number && !mark.isCarriedOver)) return undefined
+  const { digest, round = 0, outcome, time, begunAt } = receiptFor(node, change) ?? {}
+  const isOfMark = round >= (mark.firstRound ?? mark.number) && round <= mark.number
+  if (!isSameCommand(digest, mark.digest) || !(isOfMark || mark.isCarriedOver)) return undefined
   if (outcome === 'Succeeded' || outcome === 'Assumed') return { changedAt: momentOf(time, 0), hasSucceeded: true }
   const isChanged = begunAt !== undefined || outcome === 'Suspect' || outcome === 'Unknown'
   return isChanged ? { changedAt: momentOf(begunAt, 0), hasSucceeded: false } : undefined

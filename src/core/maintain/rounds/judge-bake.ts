@@ -54,8 +54,15 @@ function eventsOf({ mark, changed, present, tolerated, requireProof, watchedSinc
 }
 
 export function judgeBake(observed: BakeObserved): BakeJudgement {
-  const { mark, present, healed, requireProof, now } = observed
+  const { mark, healed, now } = observed
   if (mark.bakesFrom === undefined) return { mark, remarks: [] }
+  if (!mark.ended) return judgeEvents(observed)
+  // No wave waits for a round that has ended, but a further one may keep its bake time.
+  return { mark: healed ? { ...mark, bakesFrom: formatTimestamp(now) } : mark, remarks: [] }
+}
+
+function judgeEvents(observed: BakeObserved): BakeJudgement {
+  const { mark, present, healed, requireProof, now } = observed
   const { flapped, others, had, gone } = eventsOf(observed)
   const loss = `${gone} of ${had} changed nodes are gone`
   if (requireProof && gone > had / 2) {

@@ -14,7 +14,7 @@ import { isSameCommand } from '../command-digest.ts'
 import { setAsideNodes } from '../failures.ts'
 import { isFinished, isProven, type RunRecord } from '../record.ts'
 import { MAX_STEADY } from './failing-workloads.ts'
-import { isSameCluster, type Round } from './round.ts'
+import { isSameCluster, type Round, type Wave } from './round.ts'
 
 /** What is wrong with a cluster. It is stored as soon as it is seen, because the process may end before the trouble does. */
 export interface StoredTrouble {
@@ -45,6 +45,11 @@ export interface RoundMark
   readonly isCarriedOver?: true
   /** Set once a later wave has begun. The proof and the bake time then stay as they are. */
   readonly isPassed?: true
+  /**
+   * Set if a round has ended before any later wave was due. The nodes that it has changed still bear witness to the
+   * command, so they count as changed, from the round with this number on, until a later wave begins.
+   */
+  readonly firstRound?: number
   /** The first nodes that are left. */
   readonly left?: readonly NodeAccount[]
   /** Digests of the controllers whose pods were all Ready before or after a run. Only those can be the change's victims. */
@@ -142,8 +147,20 @@ export const countsFor = (mark: RoundMark, round: Round): boolean =>
     (mark.roundStart === undefined ? round.isAppliedOnce : mark.roundStart === round.roundStart))
 
 /** Whether the round has begun to change the cluster, and has not merely found no due node there. */
-export const hasBegunIn = (mark: RoundMark | undefined, round: Round): boolean =>
+const hasBegunIn = (mark: RoundMark | undefined, round: Round): boolean =>
   mark !== undefined && countsFor(mark, round) && (!mark.isFinished || (mark.bakesFrom ?? mark.changed) !== undefined)
+
+/** Returns how far the waves after that of a cluster are. `markIn` returns the mark of any cluster of the file. */
+export function laterWavesOf(
+  context: string,
+  waves: readonly Wave[],
+  round: Round,
+  markIn: (context: string) => RoundMark | undefined,
+): 'None' | 'Waiting' | 'Begun' {
+  const later = waves.slice(waves.findIndex(({ contexts }) => contexts.includes(context)) + 1)
+  const hasBegun = later.some(({ contexts }) => contexts.some((one) => hasBegunIn(markIn(one), round)))
+  return hasBegun ? 'Begun' : later.length > 0 ? 'Waiting' : 'None'
+}
 
 /** Whether a process that began the round sooner has given it another start. */
 export const hasEarlierStart = (mark: RoundMark | undefined, round: Round): boolean =>
@@ -167,9 +184,17 @@ export function markOfRound(
       ...known(mark),
       isFinished: isFinishedIn(mark, round) || undefined,
     })
-  const fresh = omitUndefined<RoundMark>({ ...own, startedAt: formatTimestamp(now), cancel: mark?.cancel })
+  const witness = mark?.firstRound !== undefined && isSameCommand(mark.digest, round.digest) ? mark : undefined
+  const fresh = omitUndefined<RoundMark>({
+    ...own,
+    startedAt: formatTimestamp(now),
+    cancel: mark?.cancel,
+    firstRound: witness?.firstRound,
+    trouble: witness?.trouble,
+  })
   // The workloads that an earlier command has broken have to recover before the next one passes.
-  if (mark?.bakesFrom === undefined || !countsFor(mark, round)) return { ...fresh, ...known(mark?.trouble && mark) }
+  if (mark?.bakesFrom === undefined || !countsFor(mark, round))
+    return { ...fresh, ...known(mark?.trouble ? mark : witness) }
   const { provenAt, bakesFrom, changed, trouble, isPassed } = mark
   return omitUndefined<RoundMark>({
     ...fresh,

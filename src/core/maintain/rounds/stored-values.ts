@@ -53,6 +53,7 @@ const CHECKS: Record<keyof RoundMark, Check> = {
   isCarriedOver: isTrue,
   left: listOf(withTexts('node', 'outcome')),
   isPassed: isTrue,
+  firstRound: isCount,
   changed: isCount,
   trouble: shaped({
     ...FINDING,
