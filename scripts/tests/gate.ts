@@ -33,6 +33,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/borrowed-pod',
   'nodes/cloudstack-api',
   'nodes/findings',
+  'nodes/gate',
   'nodes/health-status',
   'nodes/insight',
   'nodes/kept-scenarios',
