@@ -44,6 +44,7 @@ import { hasTraces, withRecordedDevices } from './node-marks.ts'
 import { createNotifier, notifyOfEnd } from './notify.ts'
 import { OperationRunner } from './operation-runner.ts'
 import { GRANT_RIGHTS, newPart, requirePlaceholders, requireRights } from './require-rights.ts'
+import { refuseRejected } from './rounds/mark-store.ts'
 import { RunChecks } from './run-checks.ts'
 import { RunLock } from './run-lock.ts'
 import type { FailedReceiver } from './run-notifier.ts'
@@ -162,6 +163,7 @@ async function planAndRun(session: Session, found: Found): Promise<Outcome> {
   const nodes = await listNodesFor(cluster.client, changeOfRequest(request), (text) => caller.say('Warning', text))
   requireWorkersToSkip(session, stored, nodes)
   const record = recordOf(session, found, nodes)
+  await refuseRejected(session, record)
   await requirePlaceholders(session, roomOf(record.options))
   const store = new RunStore(cluster.client, lock, record, found)
   const checks = new RunChecks(session, record.options)

@@ -2,15 +2,41 @@
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isSameCommand } from '../../core/maintain/command-digest.ts'
 import { invalid, RunError, refusal } from '../../core/maintain/maintain-request.ts'
 import { type Decisions, rejectionOf, rejectionsOf, type Signature } from '../../core/maintain/rounds/decisions.ts'
 import { brokenNodes } from '../../core/maintain/rounds/judge-cluster.ts'
+import { weakenedError } from '../../core/maintain/rounds/round-errors.ts'
 import { hasReached, latestRound } from '../../core/maintain/rounds/round-mark.ts'
 import { askUser } from '../require-rights.ts'
 import type { Proposal, RoundOutcome, RoundStatus } from './round-caller.ts'
 import { RoundJudge, wordingOf } from './round-judge.ts'
 import { readRows } from './round-status.ts'
-import { awaitNodes, marksIn, presentRound, reach, refreshAll, type Venue } from './venue.ts'
+import {
+  awaitNodes,
+  gateOf,
+  inAll,
+  marksIn,
+  presentRound,
+  reach,
+  refreshAll,
+  roundOf,
+  type Venue,
+  weakeningsIn,
+} from './venue.ts'
+
+/** Whoever has seen harm may delete the node before a round's process runs. A reader without the right to write stores nothing. */
+async function keepHarm(venue: Venue, judge: RoundJudge): Promise<void> {
+  const { decisions, round } = judge
+  await inAll(venue, async (watch) => {
+    const { trouble } = judge.judgementOf(watch)?.mark ?? {}
+    if (trouble)
+      await watch.update(({ mark }) =>
+        mark && hasReached(mark, round) && !mark.trouble ? { mark: { ...mark, trouble } } : undefined,
+      )
+    if (!watch.state.silence) await watch.keep(decisions)
+  })
+}
 
 async function lookAt(venue: Venue): Promise<{ judge: RoundJudge; status: RoundStatus }> {
   const judge = new RoundJudge(venue.asked, venue.watches, presentRound(venue), 'Looks')
@@ -26,6 +52,7 @@ async function lookAt(venue: Venue): Promise<{ judge: RoundJudge; status: RoundS
     rejection: rejectionOf(decisions, round),
     rows: await readRows(venue, judge),
   }
+  await keepHarm(venue, judge)
   return { judge, status }
 }
 
@@ -35,7 +62,7 @@ export async function readStatus(venue: Venue): Promise<RoundStatus & { readonly
   return { ...status, rejected: judge.rejectedError() }
 }
 
-interface Draft extends Pick<Proposal, 'contexts' | 'setAside'> {
+interface Draft extends Pick<Proposal, 'contexts' | 'setAside' | 'weakenings'> {
   signed(signature: Signature): Partial<Decisions>
 }
 
@@ -106,6 +133,34 @@ function ofRejection({ asked, watches }: Venue, { decisions, round }: RoundJudge
   }
 }
 
+/** The history names the person as that of an approval for no cluster. */
+function ofGate(venue: Venue, { round }: RoundJudge): Draft {
+  const weakenings = weakeningsIn(venue)
+  if (venue.asked.only !== undefined) throw weakenedError(weakenings, wordingOf(venue.asked))
+  const { number, digest, roundStart } = round
+  const approval = { round: number, digest, roundStart, clusters: [], after: [], accepts: weakenings.join('; ') }
+  return {
+    contexts: [],
+    setAside: [],
+    weakenings,
+    signed: (signature) => ({
+      gate: gateOf(venue),
+      approvals: [{ id: `${digest} ${signature.time}`, ...approval, ...signature }],
+    }),
+  }
+}
+
+/** Whoever has the script has probably reviewed that one, and must not approve another. */
+function requireSameScript(venue: Venue, { round }: RoundJudge): void {
+  const [file] = venue.asked.request.scripts?.files ?? []
+  if (file !== undefined && !isSameCommand(roundOf(venue, round).digest, round.digest))
+    throw refusal(
+      `the round has another script than your ${file}`,
+      'an approval would let that other script through',
+      'get the script with which the round has begun, or start the round with yours',
+    )
+}
+
 export async function approve(venue: Venue): Promise<RoundOutcome> {
   const { asked, caller, watches, first } = venue
   await reach(venue)
@@ -116,7 +171,9 @@ export async function approve(venue: Venue): Promise<RoundOutcome> {
     fix: 'check the connection, and repeat the command',
   })
   if (answering === undefined) throw lost
-  const { signed, ...draft } = (asked.only === undefined ? ofRejection : ofWave)(venue, judge, status)
+  const ofCommand = asked.only === undefined ? ofRejection : ofWave
+  const { signed, ...draft } = (weakeningsIn(venue).length > 0 ? ofGate : ofCommand)(venue, judge, status)
+  if (draft.contexts.length > 0) requireSameScript(venue, judge)
   const approved = { ...status, ...draft }
   await caller.confirm(approved)
   const user = await askUser(answering.cluster, first.caller.cancel)

@@ -12,14 +12,15 @@ import { askUser } from '../require-rights.ts'
 import { type Outcome, performRun } from '../run.ts'
 import { notify } from './end-round.ts'
 import type { RoundOutcome } from './round-caller.ts'
-import { markIn, RoundJudge } from './round-judge.ts'
+import { decisionsIn, markIn, RoundJudge } from './round-judge.ts'
 import { readRows } from './round-status.ts'
 import { marksIn, refreshAll, type Venue } from './venue.ts'
 
 type Ended = NonNullable<RoundMark['ended']>
 
 /** Marks the round as ended in each cluster that it has reached. One mark suffices, so a cluster that does not answer is left as it is. */
-async function endMarks({ asked, watches, caller }: Venue, round: Round, ended: Ended): Promise<void> {
+async function endMarks(venue: Venue, round: Round, ended: Ended): Promise<void> {
+  const { asked, watches, caller } = venue
   for (const watch of watches.filter(({ state }) => !state.silence)) {
     // A change that is applied once keeps its evidence for a further round anyway.
     const isAwaited =
@@ -35,6 +36,11 @@ async function endMarks({ asked, watches, caller }: Venue, round: Round, ended: 
         `warning: ${watch.context} does not know that the round has ended: ${watch.state.silence?.message}`,
       )
   }
+  const { gate } = decisionsIn(watches)
+  if (gate?.clusters.length)
+    await new RoundJudge(asked, watches, round, 'Stores').decide({
+      gate: { revision: gate.revision + 1, clusters: [], checks: 0 },
+    })
 }
 
 async function abortIn({ caller }: Venue, context: string, request: MaintainRequest): Promise<Outcome> {

@@ -5,7 +5,7 @@ import { parseJson } from '../../base/parse-json.ts'
 import type { Account } from '../../core/maintain/account.ts'
 import { RunError } from '../../core/maintain/maintain-request.ts'
 import { changeOf, RUN_OBJECT, type RunRecord } from '../../core/maintain/record.ts'
-import { type Decisions, NO_DECISIONS } from '../../core/maintain/rounds/decisions.ts'
+import { type Decisions, describeRejection, NO_DECISIONS, rejectionOf } from '../../core/maintain/rounds/decisions.ts'
 import { steadyControllers } from '../../core/maintain/rounds/failing-workloads.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
 import { hasEarlierStart, markAfterRun, markOfRound, type RoundMark } from '../../core/maintain/rounds/round-mark.ts'
@@ -102,6 +102,23 @@ export async function updateMark(
 /** Whether the cluster has moved on from this round, so that a process which has slept through that must not write to it. */
 export const isOver = (mark: RoundMark | undefined, { number, edition }: Round): boolean =>
   mark !== undefined && (mark.number - number || mark.edition - edition || Number(mark.ended !== undefined)) > 0
+
+/** Keeps a command that a round has rejected from a run of the same change without waves. */
+export async function refuseRejected({ request, cluster, caller }: Session, { options }: RunRecord): Promise<void> {
+  const { change, commandDigest: digest } = options
+  if (change === undefined || digest === undefined || request.inRound || request.retry.length > 0) return
+  const { mark, decisions } = await readStored(cluster, change).catch((error: unknown): Stored => {
+    if (!isKubeError(error, 'Forbidden')) throw error
+    caller.say('Warning', `warning: cannot check whether a round has rejected this command: ${error.message}`)
+    return { mark: undefined, decisions: NO_DECISIONS }
+  })
+  const rejection = rejectionOf(decisions, { digest, baseDigest: digest, edition: mark?.edition ?? 0 })
+  if (rejection)
+    throw new RunError('Refused', `a round of ${change} has rejected this command`, {
+      why: describeRejection(rejection),
+      fix: 'correct the command; if it is not to blame, run `kobe node approve` with the --file of that round',
+    })
+}
 
 type Running = Session & Pick<Run, 'runner'>
 

@@ -104,6 +104,8 @@ export interface Proposal extends RoundStatus {
   /** The clusters whose wave it opens. It has none if it lifts a rejection, or sets nodes aside. */
   readonly contexts: readonly string[]
   readonly setAside: readonly string[]
+  /** In which ways the file is less strict than the round was. An approval that accepts those does nothing else. */
+  readonly weakenings?: readonly string[]
 }
 
 export interface RoundOutcome {

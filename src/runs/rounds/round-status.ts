@@ -138,20 +138,24 @@ function rowOf(
   })
 }
 
+const UNSEEN: Sighting = { nodes: [], controlNodes: [], left: undefined }
+
 /** Returns the table from the clusters' last readings, and gives up on a cluster whose nodes do not arrive in time. */
 export async function readRows(venue: Venue, judge: RoundJudge): Promise<ClusterRow[]> {
   const { request, waves } = venue.asked
   const sightings = new Map<ClusterWatch, Sighting | string>()
   await inAll(venue, async (watch) => {
     const sighting = watch.state.silence?.message ?? (await sight(watch, request).catch(asSilence))
-    sightings.set(watch, sighting)
+    if (!venue.caller.cancel.aborted) sightings.set(watch, sighting)
   })
+  // An interrupted process waits for no list, and still knows how far each cluster is.
+  const missing = venue.caller.cancel.aborted ? UNSEEN : 'a request is taking too long'
   return waves.flatMap((wave, index) =>
     venue.watches
       .filter(({ context }) => wave.contexts.includes(context))
       .map((watch) => ({
         wave: index + 1,
-        ...rowOf(watch, sightings.get(watch) ?? 'a request is taking too long', wave, judge),
+        ...rowOf(watch, sightings.get(watch) ?? missing, wave, judge),
       })),
   )
 }

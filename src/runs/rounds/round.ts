@@ -14,13 +14,11 @@ import { changeOf } from '../../core/maintain/record.ts'
 import { type Decisions, decisionsOfStart } from '../../core/maintain/rounds/decisions.ts'
 import { waitForOthers } from '../../core/maintain/rounds/plan-round.ts'
 import { type Round, usesRoundStart } from '../../core/maintain/rounds/round.ts'
-import { expiredError } from '../../core/maintain/rounds/round-errors.ts'
+import { expiredError, weakenedError } from '../../core/maintain/rounds/round-errors.ts'
 import {
-  droppedClusters,
   hasReached,
   isFinishedIn,
   latestRound,
-  type RoundMark,
   roundToWorkOn,
   storedRound,
   withRoundStart,
@@ -33,10 +31,10 @@ import { type Ending, endRound } from './end-round.ts'
 import { previewAll, withRepeats } from './preview-round.ts'
 import type { ClusterPlan, RoundCaller, RoundOutcome, RoundRequest } from './round-caller.ts'
 import { RoundDriver } from './round-driver.ts'
-import { type Role, RoundJudge } from './round-judge.ts'
+import { type Role, RoundJudge, wordingOf } from './round-judge.ts'
 import { MAX_UNWATCHED_MS } from './round-status.ts'
 import { Seat } from './seat.ts'
-import { awaitNodes, inVenue, marksIn, reach, refreshAll, roundOf, type Venue } from './venue.ts'
+import { awaitNodes, gateOf, inVenue, marksIn, reach, refreshAll, roundOf, type Venue, weakeningsIn } from './venue.ts'
 
 function describeUnwatched({ watches }: Venue, round: Round): string | undefined {
   const gaps = watches.flatMap(({ context, state: { mark, now } }) => {
@@ -48,13 +46,9 @@ function describeUnwatched({ watches }: Venue, round: Round): string | undefined
   return gaps.length === 0 ? undefined : `Nobody has watched ${gaps.join(', and ')}`
 }
 
-function requireSameClusters(marks: readonly RoundMark[], round: Round): void {
-  const dropped = droppedClusters(marks, round).join(', ')
-  if (dropped === '') return
-  throw new RunError('Refused', `round ${round.number} is unfinished, and the file no longer has ${dropped}`, {
-    why: 'the later waves would get a command that has not passed there, and a failed run there would be forgotten',
-    fix: `put ${dropped} back into the file; to go on without it, give the round up with --abort, which rejects its command; then take it out again, and approve the command`,
-  })
+function requireSameGate(venue: Venue): void {
+  const weakenings = weakeningsIn(venue)
+  if (weakenings.length > 0) throw weakenedError(weakenings, wordingOf(venue.asked))
 }
 
 /** Returns the round to work on. The receipts know its number too, and outlast a mark that was deleted or restored. */
@@ -77,7 +71,7 @@ function findRound(venue: Venue): Round {
   )
   if (latest?.number !== round.number && !isEdited && latest?.ended !== 'Aborted')
     refuseCorrectedChange(change, round.digest, had)
-  if (!asked.skipsGate) requireSameClusters(marks, round)
+  if (!asked.skipsGate) requireSameGate(venue)
   return round
 }
 
@@ -189,7 +183,8 @@ async function planAndDrive(
   }
   await caller.confirm(withRepeats(venue, judge.round, plans))
   if (expiry) await closeRound(venue, former, 'Expired')
-  await judge.decide(startOf(venue, judge, asked.isEdited))
+  const gate = weakeningsIn(venue).length === 0 && { gate: gateOf(venue) }
+  await judge.decide({ ...startOf(venue, judge, asked.isEdited), ...gate })
   // The readings are as old as the plan, and as the user's answer.
   await refreshAll(venue)
   judge.round = withRoundStart(judge.round, marksIn(venue), keeps)

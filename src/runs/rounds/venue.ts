@@ -2,11 +2,14 @@
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isSameCommand } from '../../core/maintain/command-digest.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { saltOf } from '../../core/maintain/prepare.ts'
-import type { Round } from '../../core/maintain/rounds/round.ts'
+import { type Gate, gatedClusters, weakenings } from '../../core/maintain/rounds/gate.ts'
+import type { ClusterName, Round } from '../../core/maintain/rounds/round.ts'
 import { latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
+import { sameStatus } from '../../core/status-equality.ts'
 import { digestOf } from '../run.ts'
 import { ClusterWatch } from './cluster-watch.ts'
 import type { Connection, RoundCaller, RoundRequest } from './round-caller.ts'
@@ -84,7 +87,7 @@ export const marksIn = ({ watches }: Venue): RoundMark[] => watches.flatMap(({ r
 
 /** Returns the round of the request's command as if it began now. */
 export function roundOf(
-  { asked: { request }, first, watches }: Venue,
+  { asked: { request }, first }: Venue,
   { number, edition }: Pick<Round, 'number' | 'edition'>,
 ): Round {
   const digestIn = (own: number): string =>
@@ -98,8 +101,25 @@ export function roundOf(
     roundStart: formatTimestamp(first.cluster.clock.now()),
     selection: canonicalJson(request.selection),
     isAppliedOnce: request.options.isAppliedOnce === true,
-    clusters: watches.map(({ context, id }) => ({ context, id })),
   }
+}
+
+/** Returns the rules of the file, as the next revision of those that the clusters have stored. */
+export function gateOf({ asked: { waves, request }, watches }: Venue): Gate {
+  const stored = decisionsIn(watches).gate
+  // A cluster that does not answer now keeps the ID that it had.
+  const idOf = ({ id, context }: ClusterWatch) => id ?? stored?.clusters.find((one) => one.context === context)?.id
+  const names = watches.map((watch) => omitUndefined<ClusterName>({ context: watch.context, id: idOf(watch) }))
+  const rules = { clusters: gatedClusters(waves, names), checks: request.checks.length }
+  return stored && sameStatus(stored, { ...stored, ...rules })
+    ? stored
+    : { ...rules, revision: (stored?.revision ?? 0) + 1 }
+}
+
+export function weakeningsIn(venue: Venue): string[] {
+  const latest = latestRound(marksIn(venue))
+  const mayBeOpen = (latest !== undefined && !latest.ended) || venue.watches.some(({ reading }) => !reading)
+  return weakenings(decisionsIn(venue.watches).gate, gateOf(venue), mayBeOpen)
 }
 
 const withoutScripts = ({ scripts: _unread, ...request }: MaintainRequest): MaintainRequest => request

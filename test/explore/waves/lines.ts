@@ -71,6 +71,8 @@ export function start(life: Life, asked: Partial<Pick<Line, 'verb' | 'only' | 'r
 function endOf({ verb }: Line, { outcome, crash }: RoundProcess): string {
   if (outcome === undefined) return crash ? 'Crashed' : 'Killed'
   if (verb === 'maintain') return outcome.verdict ?? 'Crashed'
+  // Whoever accepts an edit of the waves has approved no script.
+  if (outcome.approved?.weakenings) return 'Void'
   // An abort also fails if one cluster does not answer, but it names the round that it has ended.
   return (verb === 'abort' ? outcome.round !== undefined : outcome.error === undefined) ? 'Done' : 'Void'
 }

@@ -88,6 +88,7 @@ async function followAdvice(life: Life): Promise<void> {
   }
   const only = /kobe node approve[^;`]*?--context (c\d)/.exec(last.text)?.[1]
   if (only) await perform(life, { verb: 'approve', only })
+  else if (last.error.includes('stricter rules')) await perform(life, { verb: 'approve' })
   else if (isTrusted) await decideOnNodes(life, last)
 }
 

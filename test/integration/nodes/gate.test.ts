@@ -10,8 +10,15 @@ import { KubeError } from '../../../src/kube/errors.ts'
 import { readHistory } from '../../../src/runs/history-store.ts'
 import { readRun } from '../../../src/runs/run-store.ts'
 import { podsOfApp } from '../../explore/clusters/api-server.ts'
-import { type Fleet, inFleet, runRound, type VirtualRound, waveOf } from '../../support/harness/virtual-round.ts'
-import type { VirtualRun } from '../../support/harness/virtual-run.ts'
+import {
+  type Fleet,
+  inFleet,
+  runRound,
+  startRound,
+  type VirtualRound,
+  waveOf,
+} from '../../support/harness/virtual-round.ts'
+import { runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
 
 const HOUR_MS = 3_600_000
 const BAKING = [waveOf(['dev'], { bakeMs: HOUR_MS }), waveOf(['prod'])]
@@ -179,6 +186,51 @@ test('a check that has failed and recovered makes the bake time begin anew', () 
     expect(await night({}, checked(0))).toMatchObject({ ran: '', rows: [{ state: 'Baking' }, {}] })
     await pass(DAY_MS)
     expect((await night({}, checked(0))).ran).toBe('prod prod')
+  }))
+
+const PROBE: VirtualRun = { checks: [{ name: 'probe', role: 'Service', command: ['probe'] }], answer: async () => 0 }
+const STRICT = [BAKING[0]!, APPROVING[1]!]
+
+test.each([
+  ['dev is missing', [waveOf(['prod'], { needsApproval: true })], PROBE],
+  ['dev no longer bakes for 1h', APPROVING, PROBE],
+  ['prod no longer needs an approval', BAKING, PROBE],
+  ['the cluster that was prod no longer waits for the one that was dev', STRICT.toReversed(), PROBE],
+  ['a check is missing', STRICT, {}],
+])('a round is refused until a person accepts that %s', (why, waves, run) =>
+  inGate(async ({ night, approve }) => {
+    await night({ waves: STRICT }, PROBE)
+    expect(await night({ waves }, run)).toMatchObject({ verdict: 'Refused', ran: '', error: { advice: { why } } })
+    expect((await approve({ waves }, run)).approved?.weakenings).toEqual([why])
+    expect((await night({ waves }, run)).verdict).not.toBe('Refused')
+  }),
+)
+
+test('a dead node that only a look has seen rejects the command after it is rebuilt, also for a run without waves', () =>
+  inGate(async ({ night, power, pass, approve, rebuild, fleet }) => {
+    await night({ waves: STRICT })
+    power('worker-1', 'off')
+    await pass(300_000)
+    await approve({ waves: STRICT, only: 'prod' })
+    rebuild('worker-1')
+    await pass(DAY_MS)
+    expect(await night({ waves: STRICT })).toMatchObject({ message: REJECTED, ran: '' })
+    const { error } = await runVirtually(fleet.worlds.get('prod')!, { options: { change: 'os' } })
+    expect(error?.message).toBe('a round of os has rejected this command')
+  }))
+
+test('a node that is deleted after the process was killed in its turn rejects the command', () =>
+  inGate(async ({ night, fleet, api, pass }) => {
+    const hanging = Promise.withResolvers<number>()
+    const taken: string[] = []
+    const command = (node: string) => (taken.push(node) === 3 ? hanging.promise : Promise.resolve(0))
+    const options = { change: 'os', scheduled: true, olderThan: '30d', soak: '2s' } as const
+    const killed = startRound(fleet, { waves: BAKING, runIn: () => ({ command, options }) })
+    while (taken.length < 3) await fleet.clock.advance(1_000)
+    killed.life.abort()
+    api('dev').delete(NODES, { name: taken[2]! })
+    await pass(DAY_MS)
+    expect((await night()).error?.advice.why).toContain('got deleted or rebuilt before coming back')
   }))
 
 test('an aborted command stays rejected, and --retry-changed begins at the first wave', () =>

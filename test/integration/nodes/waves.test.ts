@@ -190,10 +190,7 @@ test('a cluster cannot be taken out of an unfinished round, and a line for one c
     let calls = 0
     await round({ waves }, { command: async () => Number(++calls > 2) })
     const without = await round({ waves: waves.toSpliced(1, 1) })
-    expect([without.error?.message, without.ran]).toEqual([
-      'round 1 is unfinished, and the file no longer has staging',
-      [],
-    ])
+    expect([without.error?.advice.why, without.ran]).toEqual(['staging is missing', []])
     const { verdict, sent } = await round({ waves, only: 'dev' })
     expect([verdict, sent.filter((one) => one.startsWith('heartbeat'))]).toEqual(['Succeeded', []])
   }))

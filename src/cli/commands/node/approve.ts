@@ -6,7 +6,7 @@ export const approveCommand = defineCommand({
   details: [
     'Shows what the clusters of a file with waves know of its command, asks, and stores your name and reason. With --context,',
     'it lets a wave that has `approval: true` begin. Without it, it lifts the rejection of the command, and sets aside the',
-    'nodes that caused it. It waives no proof and no bake time, and needs neither the script nor a running Kobe.',
+    'nodes that caused it, or accepts a file that is less strict than the unfinished round. It needs no running Kobe.',
   ].join('\n'),
   examples: [
     ['kobe node approve --file os-updates.yaml --context prod --reason CHG-4711', 'let the wave of prod begin'],

@@ -6,10 +6,11 @@ import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { isLeaving } from '../../nodes/state/in-service.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
 import { isSameCommand } from '../command-digest.ts'
+import { mayStillRun } from '../command-stage.ts'
 import { lastTurnOf } from '../last-turn.ts'
 import { currentBootId, idOf, isSuspectOfRun } from '../node-changes.ts'
 import { receiptFor } from '../receipts.ts'
-import { hasBegun, isFinished, isSameChange, type RunRecord } from '../record.ts'
+import { hasBegun, isFinished, isSameChange, type RunRecord, unfinishedCommands } from '../record.ts'
 import type { RoundMark } from './round-mark.ts'
 
 export interface ChangedNode {
@@ -99,3 +100,16 @@ export const overwrittenNodes = ({ change, mark }: Source, nodes: readonly Node[
     const isOther = round === mark.number && outcome === 'Succeeded' && !isSameCommand(digest, mark.digest)
     return isOther && time > mark.startedAt
   })
+
+/** Returns the nodes that were deleted or rebuilt before anybody saw them come back from a command that has not failed. */
+export function lostInTurn({ mark, record }: Source, nodes: readonly Node[]): { name: string; startedAt: string }[] {
+  if (record === undefined || record.options.recreates) return []
+  const ids = new Set(nodes.map(idOf))
+  return unfinishedCommands(record).flatMap(([name, command]) => {
+    const { digest, startedAt, nodeId, wasDown, isBeingRemoved, vanished } = command
+    const isOwn = hasBegun(command) && isSameCommand(digest, mark.digest) && startedAt >= mark.startedAt
+    const isExcused =
+      wasDown || isBeingRemoved || vanished === 'Tolerated' || !(mayStillRun(command) || command.outcome === 0)
+    return isOwn && !isExcused && nodeId !== undefined && !ids.has(nodeId) ? { name, startedAt } : []
+  })
+}

@@ -4,6 +4,7 @@
  */
 
 import { isSameCommand } from '../command-digest.ts'
+import type { Gate } from './gate.ts'
 import { type ClusterName, isSameCluster, type Round } from './round.ts'
 
 export interface Signature {
@@ -42,6 +43,8 @@ export interface Approval extends Signature, Pick<Round, 'digest' | 'roundStart'
   readonly clusters: readonly ClusterName[]
   /** The rejections that were known at that time. Any other one of the same command cancels the approval. */
   readonly after: readonly string[]
+  /** Set if it opens no wave, but accepts a file that is less strict in these ways. */
+  readonly accepts?: string
 }
 
 export interface Decisions {
@@ -49,6 +52,7 @@ export interface Decisions {
   readonly approvals: readonly Approval[]
   /** The command that was started last, once one has been rejected. `kobe node approve` needs no script to know it. */
   readonly present?: { readonly digest: string; readonly time: string } | undefined
+  readonly gate?: Gate | undefined
 }
 
 export const NO_DECISIONS: Decisions = { rejections: [], approvals: [] }
@@ -72,10 +76,12 @@ export function mergeDecisions(all: readonly Decisions[]): Decisions {
     .flatMap((one) => one.present ?? [])
     .sort((a, b) => a.time.localeCompare(b.time))
     .at(-1)
+  const [gate] = all.flatMap((one) => one.gate ?? []).sort((a, b) => b.revision - a.revision)
   return {
     rejections: rejections.filter((one) => kept.has(one)),
     approvals: merged(all.flatMap((one) => one.approvals)).slice(-MAX_KEPT),
     ...(present && { present }),
+    ...(gate && { gate }),
   }
 }
 
@@ -164,8 +170,8 @@ export function entriesOf(change: string, { rejections, approvals }: Decisions, 
       ]
     },
   )
-  const ofApprovals = approvals.map(({ id, round, digest, time, user, reason, clusters }): DecisionEntry => {
-    const details = clusters.map(({ context }) => context).join(', ')
+  const ofApprovals = approvals.map(({ id, round, digest, time, user, reason, clusters, accepts }): DecisionEntry => {
+    const details = accepts ?? clusters.map(({ context }) => context).join(', ')
     return { id, change, decision: 'Approved', time, round, digest, user, reason, details }
   })
   return [...ofRejections, ...ofApprovals]

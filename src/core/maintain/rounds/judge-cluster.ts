@@ -21,7 +21,7 @@ import { isSuspectOfRun } from '../node-changes.ts'
 import type { RunRecord } from '../record.ts'
 import { nodesInProgress } from '../resume.ts'
 import { MAX_OUTAGE_MS } from '../run-life.ts'
-import { type ChangedNode, changedNodes, overwrittenNodes } from './changed-nodes.ts'
+import { type ChangedNode, changedNodes, lostInTurn, overwrittenNodes } from './changed-nodes.ts'
 import type { Finding, Rejection } from './decisions.ts'
 import { failingPods } from './failing-workloads.ts'
 import { judgeBake } from './judge-bake.ts'
@@ -198,6 +198,14 @@ function removalFinding({ mark: { trouble }, nodes, all, now }: Facts): Finding 
   return finding(cause, namesOf(trouble.nodes), trouble.workloads)
 }
 
+/** A process that was killed has stored no trouble for the node whose turn it was. */
+function lossFinding(facts: Facts): Finding | undefined {
+  const lost = (facts.isWorking ? [] : lostInTurn(facts, facts.nodes)).filter(
+    ({ startedAt }) => !facts.released.some(({ time }) => time >= startedAt),
+  )
+  return lost.length > 0 ? finding(`${named(lost)} got deleted or rebuilt before coming back from it`, []) : undefined
+}
+
 /** Returns what holds the round without being this command's fault. It is not stored, and ends with its cause. */
 function holdOf(facts: Facts): Trouble | undefined {
   const { nodes, rejections, changed, unblamed, now } = facts
@@ -226,7 +234,8 @@ function holdOf(facts: Facts): Trouble | undefined {
 
 /** In the last wave, a node that is down keeps the command from nobody. */
 const rejectionIn = (facts: Facts): Finding | undefined =>
-  suspectFinding(facts) ?? (facts.laterWaves === 'None' ? undefined : (downFinding(facts) ?? removalFinding(facts)))
+  suspectFinding(facts) ??
+  (facts.laterWaves === 'None' ? undefined : (downFinding(facts) ?? removalFinding(facts) ?? lossFinding(facts)))
 
 const markWith = ({ mark, all, laterWaves }: Facts, trouble: StoredTrouble | undefined): RoundMark =>
   omitUndefined<RoundMark>({

@@ -80,7 +80,7 @@ export const voidError = (context: string, wave: number, mark: RoundMark | undef
     'Failed',
     `the proof in ${context} is void again`,
     `${mark?.setback}, so they do not last through the bake time`,
-    `find out whether the command makes them go; if it does not, give wave ${wave} a shorter \`bakeTime\`, or \`requireProof: false\``,
+    `find out whether the command makes them go; if it does not, give wave ${wave} \`requireProof: false\`, or approve a shorter \`bakeTime\``,
   )
 
 export const closedGateError = (contexts: readonly string[]): RunError =>
@@ -94,5 +94,13 @@ export const expiredError = (number: number, lacking: readonly string[], why: st
     'Failed',
     `round ${number} is ended for its age, and ${lacking.join(', ')} did not get its change`,
     why,
-    'remove that cause, or take the cluster out of the file; the next round has begun',
+    'remove that cause, or take the cluster out of the file and approve that; the next round has begun',
+  )
+
+export const weakenedError = (weakenings: readonly string[], { approveLine }: Wording): RunError =>
+  unfinished(
+    'Refused',
+    'the unfinished round began with stricter rules than this file has',
+    weakenings.join('; '),
+    `use the file and the kubeconfig with which the round began; if the change is intended, run \`${approveLine}\``,
   )

@@ -14,7 +14,7 @@ import { isSameCommand } from '../command-digest.ts'
 import { setAsideNodes } from '../failures.ts'
 import { isFinished, isProven, type RunRecord } from '../record.ts'
 import { MAX_STEADY } from './failing-workloads.ts'
-import { isSameCluster, type Round, type Wave } from './round.ts'
+import type { Round, Wave } from './round.ts'
 
 /** What is wrong with a cluster. It is stored as soon as it is seen, because the process may end before the trouble does. */
 export interface StoredTrouble {
@@ -124,13 +124,6 @@ export function withRoundStart(round: Round, marks: readonly RoundMark[], keepsP
     stored.length > 0 ? stored : source.flatMap(({ startedAt }) => startedAt || [])
   ).sort()
   return { ...round, roundStart }
-}
-
-/** Returns the contexts of the unfinished round that the file no longer has. */
-export function droppedClusters(marks: readonly RoundMark[], { number, clusters = [] }: Round): string[] {
-  const former = marks.flatMap((mark) => (mark.number === number ? (mark.clusters ?? []) : []))
-  const dropped = former.filter((one) => !clusters.some((other) => isSameCluster(one, other)))
-  return [...new Set(dropped.map(({ context }) => context))]
 }
 
 export const hasReached = (mark: RoundMark | undefined, { number, digest }: Round): boolean =>

@@ -15,8 +15,6 @@ export interface Round {
   /** The selectors as text. A cluster that is finished for some nodes is not finished for others. */
   readonly selection: string
   readonly isAppliedOnce: boolean
-  /** The clusters of the file, so that Kobe notices if one is taken out of an unfinished round. */
-  readonly clusters?: readonly ClusterName[]
 }
 
 /** A cluster that has not answered has no ID. */

@@ -45,7 +45,6 @@ const CHECKS: Record<keyof RoundMark, Check> = {
   baseDigest: isText,
   roundStart: isPast,
   selection: isText,
-  clusters: listOf(withTexts('context')),
   startedAt: isPast,
   isFinished: isTrue,
   provenAt: isPast,
@@ -121,13 +120,19 @@ const isApproval = shaped({
   after: listOf(isText),
 })
 
+const isGate = shaped({
+  revision: isCount,
+  checks: isCount,
+  clusters: listOf(shaped({ context: isText, wave: isCount, bakeMs: isCount })),
+})
+
 /**
  * Returns the decisions that can be read. An approval that cannot is dropped. In place of a rejection that cannot, it
  * returns one of every command.
  */
 export function readableDecisions(text: string, now: number): Decisions {
   const stored = parseJson(text)
-  const { rejections, approvals, present } = isRecord(stored) ? stored : {}
+  const { rejections, approvals, present, gate } = isRecord(stored) ? stored : {}
   const valid = (list: unknown, check: Check): unknown[] =>
     Array.isArray(list) ? list.filter((one) => check(one, now)) : []
   const cause = 'a stored rejection cannot be read, so it may be about this command'
@@ -139,5 +144,6 @@ export function readableDecisions(text: string, now: number): Decisions {
     ],
     approvals: valid(approvals, isApproval) as Approval[],
     ...(shaped({ digest: isText, time: isPast })(present, now) && { present: present as Decisions['present'] }),
+    ...(isGate(gate, now) && { gate: gate as Decisions['gate'] }),
   }
 }

@@ -151,20 +151,27 @@ export function printStatus(
   printRows(context, rows)
 }
 
+export const liftedBy = ({ contexts, weakenings, rejection }: Proposal): Proposal['rejection'] =>
+  contexts.length === 0 && weakenings === undefined ? rejection : undefined
+
+const describeSnapshot = ({ roundStart, ended }: RoundStatus): string =>
+  roundStart && !ended ? `the snapshot ${asSnapshot(roundStart)}` : 'a new snapshot, when the next round begins'
+
 export function showProposal(context: CommandContext, request: TypedRequest, proposal: Proposal): void {
   const { output } = context
-  const { ended, roundStart, rejection, contexts, setAside } = proposal
+  const { contexts, setAside, weakenings } = proposal
   if (!isText(context)) return
   printStatus(context, request, proposal)
-  const snapshot =
-    roundStart && !ended ? `the snapshot ${asSnapshot(roundStart)}` : 'a new snapshot, when the next round begins'
+  output.line()
+  output.line(`Command: ${request.command.map(asTyped).join(' ')}`)
+  const lifts = liftedBy(proposal)
   const effects = [
     contexts.length > 0 && `${contexts.join(', ')} will get the command once the earlier waves have passed.`,
-    contexts.length === 0 && rejection && 'The command will no longer be rejected, also in later rounds.',
+    weakenings && `The round will go on with this file, although ${weakenings.join(', and ')}.`,
+    lifts && 'The command will no longer be rejected, also in later rounds.',
     setAside.length > 0 && `The round will go on without ${setAside.join(', ')}.`,
-    usesRoundStart(request.command) && `The command will install ${snapshot}.`,
+    usesRoundStart(request.command) && `The command will install ${describeSnapshot(proposal)}.`,
   ]
-  output.line()
   for (const effect of effects) if (effect) output.say('', effect)
 }
 
