@@ -16,7 +16,7 @@ test('a bad restart costs one node and no service, and --resume finishes it afte
       .filter((isOff, index, all) => isOff && !all[index - 1]).length
   const boots = () => ['worker-1', 'worker-2', 'worker-3'].map(bootsOf)
   const cordoned = () => demo.nodes.list().flatMap(({ metadata, spec }) => (spec?.unschedulable ? metadata.name : []))
-  await demo.patchSpec({ nodeTimeout: '40s', pace: { canary: 'One' } })
+  await demo.patchSpec({ nodeTimeout: '40s', pace: { canary: 'One', soakTime: '5s' } })
   await setBroken('true')
 
   const failed = await demo.operate('node rollout demo --restart --node worker-1 --node worker-2')
