@@ -269,7 +269,8 @@ test('an approval opens one wave for one command, and a node that joins keeps it
     const edited = { ...run, content: 'edited' }
     const second = await night(round, edited)
     expect(second.ran).toBe('dev dev dev')
-    await approve({ ...round, only: 'prod' }, run)
+    expect((await approve({ ...round, only: 'prod' }, run)).message).toContain('has another script')
+    await approve({ ...round, only: 'prod' }, edited)
     await pass(DAY_MS)
     const [start] = second.starts
     expect(start).toMatch(/^\d{8}T\d{6}Z$/)
