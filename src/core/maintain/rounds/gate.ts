@@ -36,7 +36,9 @@ function weakeningsOf(before: GatedCluster, stored: Gate, present: Gate): string
   const later = stored.clusters.filter(({ wave }) => wave > before.wave)
   if (now === undefined) return [`${context} is missing`]
   const overtaking = later.find((one) => (successorOf(one, present)?.wave ?? Number.POSITIVE_INFINITY) <= now.wave)
+  const isSwapped = now.context !== context && stored.clusters.some((one) => one.context === now.context)
   return [
+    isSwapped && `the context ${now.context} now leads to the cluster that was ${context}`,
     overtaking && `the cluster that was ${overtaking.context} no longer waits for the one that was ${context}`,
     later.length > 0 && now.bakeMs < before.bakeMs && `${context} no longer bakes for ${formatDuration(before.bakeMs)}`,
     before.needsApproval && !now.needsApproval && `${context} no longer needs an approval`,
