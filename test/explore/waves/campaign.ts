@@ -5,7 +5,7 @@ import type { Wave } from '../../../src/core/maintain/rounds/round.ts'
 import { seededRandom } from '../../support/fixtures/seeded-random.ts'
 import type { ClusterSize } from '../../support/harness/virtual-round.ts'
 
-export const NIGHTS = 66
+const NIGHTS = 66
 export const HOUR_MS = 3_600_000
 /** A window has to outlast the five minutes after which Kobe takes trouble seriously. */
 export const WINDOW_MS = 420_000

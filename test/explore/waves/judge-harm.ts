@@ -13,7 +13,7 @@ export const ROUNDING_MS = 1_000
 const LASTS_MS = { node: SETTLING_MS + NODE_TIMEOUT_MS + LOOK_MS, pods: 300_000 + LOOK_MS, check: LOOK_MS }
 const IN_TURN_MS = { node: NODE_TIMEOUT_MS, pods: 120_000, check: LOOK_MS }
 
-export const EXEMPTIONS = ['unseen', 'afterTheGate', 'unwatchedWithoutProof', 'approved', 'looksHealed'] as const
+const EXEMPTIONS = ['unseen', 'afterTheGate', 'unwatchedWithoutProof', 'approved', 'looksHealed'] as const
 type Exemption = (typeof EXEMPTIONS)[number]
 
 function sightOf(story: Story, { kind, cause, from, to }: Harm, line: Line): number | undefined {

@@ -91,7 +91,7 @@ function noteEnd(life: Life, line: Line, process: RoundProcess): void {
 }
 
 /** Waits for all processes, also for one that a second person starts meanwhile. */
-export async function awaitLines(life: Life): Promise<void> {
+async function awaitLines(life: Life): Promise<void> {
   const { clock } = life.fleet
   while (life.running.size > 0) {
     await clock.advance(1_000)

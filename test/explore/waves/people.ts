@@ -10,7 +10,7 @@ import { applyRemedy, machinesIn, openHarms, uncordon } from './machines.ts'
 export const REJECTED = 'is rejected'
 
 /** Without a number, the script is a new one. */
-export function editScript(life: Life, script = 1 + Math.max(1, ...life.story.edits.map((one) => one.script))): void {
+function editScript(life: Life, script = 1 + Math.max(1, ...life.story.edits.map((one) => one.script))): void {
   const { story, fleet } = life
   life.script = script
   life.isEdited = story.campaign.edits === 'includedFile'

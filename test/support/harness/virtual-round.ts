@@ -6,7 +6,7 @@ import type { Wave } from '../../../src/core/maintain/rounds/round.ts'
 import { type Log, silentLog } from '../../../src/kube/log.ts'
 import { performRound } from '../../../src/runs/rounds/round.ts'
 import type { RoundCaller, RoundOutcome } from '../../../src/runs/rounds/round-caller.ts'
-import { FakeApiServer, isPoweredOff, isReady, type Stored } from '../../explore/clusters/api-server.ts'
+import { FakeApiServer, isPoweredOff, isReady } from '../../explore/clusters/api-server.ts'
 import { startCluster } from '../../explore/clusters/run-scenario.ts'
 import { restartOf } from '../../explore/clusters/scenario.ts'
 import { FakeClock } from '../fakes/fake-clock.ts'
@@ -69,8 +69,6 @@ export async function inFleet<T>(
     Math.random = random
   }
 }
-
-export const nodesOf = ({ worlds }: Fleet, context: string): Stored[] => worlds.get(context)!.api.all(NODES)
 
 export const waveOf = (contexts: readonly string[], more: Partial<Wave> = {}): Wave => ({
   ...{ contexts, bakeMs: 0, maxClusters: 1, requireProof: true },
@@ -149,7 +147,7 @@ export function startRound(fleet: Fleet, round: VirtualRound): RoundProcess {
 const MAX_ROUND_MS = 3_600_000
 
 /** Moves the clock until the processes have ended. Returns false if that takes more than an hour. */
-export async function awaitRounds({ clock }: Fleet, processes: readonly RoundProcess[]): Promise<boolean> {
+async function awaitRounds({ clock }: Fleet, processes: readonly RoundProcess[]): Promise<boolean> {
   for (const deadline = clock.now() + MAX_ROUND_MS; !processes.every(hasEnded); await clock.advance(1_000))
     if (clock.now() > deadline) return false
   for (const { crash } of processes) if (crash) throw crash
