@@ -117,6 +117,7 @@ function createContext(command: Command, io: CliIo): CommandContext {
     quiet,
     terminal: isDrawable(io.stdout, env, format) ? io.stdout : undefined,
     ask: io.ask,
+    virtual: io.virtual,
     ignoresHangup: io.ignoresHangup,
     onSignal: io.onSignal ?? (() => () => undefined),
     output,

@@ -1,9 +1,18 @@
-/** Holds the nights of a month to five rules. It knows which command has run on which machine, and takes nothing from Kobe's records. */
+/** Holds the nights of a month to seven rules. It knows which command has run on which machine, and takes nothing from Kobe's records. */
 
-import { COMMAND_MS, type Night, WINDOW_MS } from './live-month.ts'
+import { adviceWorks, noNeedlessPerson, untruthsInChannels } from './judge-endings.ts'
 import type { Month } from './month.ts'
+import { bodiesOf, COMMAND_MS, hasBeaten, hasPaged, lastEventOf, type Night, WINDOW_MS } from './night.ts'
 
-export const RULES = ['Truth', 'NoSilence', 'NoHarm', 'Progress', 'NoFalseAlarm'] as const
+export const RULES = [
+  'Truth',
+  'NoSilence',
+  'NoHarm',
+  'Progress',
+  'NoFalseAlarm',
+  'AdviceWorks',
+  'NoNeedlessPerson',
+] as const
 
 export interface Violation {
   readonly rule: (typeof RULES)[number]
@@ -16,12 +25,8 @@ type Rule = (night: Night, index: number, nights: readonly Night[], month: Month
 
 const patchedIn = ({ commands }: Night): string[] =>
   commands.flatMap(({ node, hasSucceeded }) => (hasSucceeded ? node : []))
-const bodiesOf = ({ messages }: Night, channel: string) =>
-  messages.flatMap((one) => (one.channel === channel ? one.body : []))
 const hasSent = (night: Night, event: string): boolean =>
   bodiesOf(night, 'webhook').some((body) => body.event === event)
-const hasBeaten = (night: Night): boolean => bodiesOf(night, 'heartbeat').length > 0
-const hasPaged = (night: Night): boolean => bodiesOf(night, 'pagerduty').some((body) => body.event_action === 'trigger')
 const isBeforeFaults = ({ faults }: Month, index: number): boolean => faults.every(({ from }) => index < from)
 
 /** Returns the nodes that a message lists after a word, as in `Failed: a, b`. */
@@ -32,7 +37,7 @@ const namedAs = (message: string, words: string): string[] =>
 
 /** Compares what the last message and the history say of single nodes with what has happened to them. */
 function untruthsAboutNodes(night: Night, nights: readonly Night[]): (string | false)[] {
-  const last = bodiesOf(night, 'webhook').findLast(({ event }) => event !== 'Started')
+  const last = lastEventOf(night)
   const message: string = last?.message ?? ''
   const failed = night.commands.flatMap(({ node, hasSucceeded }) => (hasSucceeded === false ? node : []))
   const hidden = failed.filter((node) => !namedAs(message, 'Failed|Unknown|Suspect').includes(node))
@@ -71,7 +76,7 @@ function leftWithOldScript(run: readonly Night[]): string[] {
 }
 
 function untruthsAboutControlNodes(night: Night, { hasControlNodes }: Month): (string | false)[] {
-  const last = bodiesOf(night, 'webhook').findLast(({ event }) => event !== 'Started')
+  const last = lastEventOf(night)
   const isNamed = /3 control nodes lack the change/.test(last?.message)
   return [last !== undefined && isNamed !== !!hasControlNodes && 'the last message is wrong about control nodes']
 }
@@ -117,6 +122,7 @@ const truth: Rule = (night, index, nights, month) => {
     unearned.length > 0 && `${unearned} claim a success that no command has earned`,
     unclaimed.length > 0 && `${unclaimed} are patched, and do not say so`,
     ...untruthsAboutNodes(night, nights),
+    ...untruthsInChannels(night, month),
     night.urgent?.exit === 'Ok' &&
       night.urgent.lacking.length > 0 &&
       `the urgent change exits with 0, but ${night.urgent.lacking} lack it`,
@@ -173,6 +179,8 @@ const JUDGES: Record<Violation['rule'], Rule> = {
   NoHarm: noHarm,
   Progress: progress,
   NoFalseAlarm: noFalseAlarm,
+  AdviceWorks: adviceWorks,
+  NoNeedlessPerson: noNeedlessPerson,
 }
 
 export const judgeNights = (month: Month, nights: readonly Night[]): Violation[] =>

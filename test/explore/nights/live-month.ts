@@ -4,54 +4,46 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { DAY_MS } from '../../../src/base/day.ts'
-import type { HistoryEntry } from '../../../src/core/maintain/history.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { readHistory } from '../../../src/runs/history-store.ts'
 import { updateLease } from '../../../src/runs/run-lock.ts'
-import { type RunWorld, runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
+import {
+  type Desk,
+  deskFor,
+  eventOf,
+  NOTIFY,
+  printedLine,
+  runLine,
+  valuesOfFlag,
+} from '../../support/harness/virtual-cli.ts'
+import { ONLY_IF, type RunWorld, runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
 import type { Cell } from '../../support/safeguards/cell.ts'
 import { deployment } from '../../support/safeguards/hazard.ts'
 import { runCell } from '../../support/safeguards/run-cell.ts'
 import { WAYS } from '../../support/safeguards/ways.ts'
-import { isPoweredOff, type Stored } from '../clusters/api-server.ts'
+import { isPoweredOff } from '../clusters/api-server.ts'
 import { type Fault, type Month, NIGHTS, OLDER_THAN_DAYS } from './month.ts'
+import { COMMAND_MS, hasPaged, type Night } from './night.ts'
 
 const OPENS_MS = 3 * 3_600_000
-export const WINDOW_MS = 120_000
-export const COMMAND_MS = 40_000
 /** How long after the opening of the window it is noon. */
 const NOON_MS = 9 * 3_600_000
 const LATE_MS = 30 * 60_000
 const SETTLING_MS = 70_000
-const CHANNELS = { webhook: 'webhook', heartbeat: 'webhook', slack: 'slack', pagerduty: 'pagerDuty' } as const
-
-export interface Night {
-  readonly opens: number
-  /** The nodes whose machine has had no patch within the period, when the window opens. */
-  readonly due: readonly string[]
-  /** `content` is the text of the script when the command began. */
-  readonly commands: { node: string; at: number; isBad: boolean; content: string; hasSucceeded?: boolean }[]
-  /** The text of the script when the process began. */
-  content?: string
-  /** When Kobe has cordoned a node that it had not changed tonight. */
-  readonly drains: { node: string; at: number }[]
-  /** The bodies that the receivers have accepted. */
-  readonly messages: { channel: string; body: Stored }[]
-  /** How the process has ended. `Ok` is the exit code 0. */
-  exit: string
-  /** The nodes that claim a success from this night, once it is over. */
-  claimed: readonly string[]
-  /** The nodes that are cordoned when the night is over, and the history at that time. */
-  cordoned: readonly string[]
-  history: readonly HistoryEntry[]
-  /** What a person has done at the following noon. `lacking` are the machines that have not had the urgent change after that. */
-  urgent?: { exit: string; lacking: readonly string[] }
-}
+const START_MS = 400
+const EARLY_MS = 4_000
+const EXITS: Record<number, string> = { 0: 'Ok', 2: 'Invalid', 5: 'Postponed', 6: 'Lost', 9: 'Failed', 11: 'Refused' }
+const CONTEXT = ['--context', 'prod']
 
 interface Life {
   readonly world: RunWorld
   readonly cell: Cell
+  readonly desk: Desk
   readonly month: Month
+  /** The faults of the month, which a person may end early. */
+  readonly faults: { -readonly [Key in keyof Fault]: Fault[Key] }[]
+  /** Set once somebody has corrected the bad script. */
+  isCorrected: boolean
   /** When each machine last had a patch. Kobe never reads this. */
   readonly patchedAt: Map<string, number>
   /** The script of the urgent change, and the machines that have had it. */
@@ -91,12 +83,41 @@ async function switchFault(life: Life, { kind, node }: Fault, isOn: boolean): Pr
   await switches[kind]?.()
 }
 
+/** Every other night prints JSON. */
+function scheduledLine({ month, faults }: Life, index: number): string[] {
+  const isEdited = faults.some(({ kind, from }) => kind === 'edited' && from <= index)
+  const options = `--scheduled --yes --soak 5s --settle-time 0s --node-timeout 3m --report report.json`
+  return [
+    ...`kobe node maintain ${options} --older-than ${OLDER_THAN_DAYS}d --max-failed ${month.maxFailed}`.split(' '),
+    ...[...CONTEXT, '--job-timeout', month.jobTimeout ?? '10m', '--window', '03:00-03:02 UTC'],
+    ...NOTIFY.flatMap((receiver) => ['--notify', receiver]),
+    ...(faults.some(({ kind }) => kind.startsWith('crashes')) ? ['--only-if', ONLY_IF.join(' ')] : []),
+    ...(index % 2 === 1 ? ['--output', 'json'] : []),
+    ...['--', 'sh', 'patch.sh', '{node}', ...(isEdited ? ['edited'] : [])],
+  ]
+}
+
+async function lookAfter({ cell, desk }: Life, night: Night): Promise<void> {
+  night.claimed = namesOf(cell).filter((name) => {
+    const { outcome, time } = JSON.parse(cell.node(name).metadata.annotations[Annotation.lastMaintenance] ?? '{}')
+    return outcome === 'Succeeded' && Date.parse(time) >= night.opens
+  })
+  night.cordoned = namesOf(cell).filter((name) => cell.node(name).spec.unschedulable)
+  night.history = (await readHistory(cell.api.client()))?.runs ?? []
+  const [file = 'report.json'] = valuesOfFlag(night.words, '--report')
+  night.report = JSON.parse(desk.read(file) ?? 'null') ?? undefined
+  desk.write(file, 'null')
+  for (const more of [[], ['--change', 'scheduled']]) {
+    const { stdout } = await runLine(desk, ['kobe', 'node', 'status', ...CONTEXT, ...more, '-o', 'json'])
+    night.statuses = [...night.statuses, JSON.parse(stdout).nodes]
+  }
+}
+
 async function liveNight(life: Life, index: number, night: Night): Promise<void> {
-  const { world, cell, month, patchedAt } = life
+  const { desk, cell, faults, patchedAt } = life
   const { clock } = cell
-  const active = (kind: Fault['kind']) =>
-    month.faults.find((one) => one.kind === kind && one.from <= index && index < one.to)
-  const hasBegun = (kind: Fault['kind']): boolean => month.faults.some((one) => one.kind === kind && one.from <= index)
+  const active = (kind: Fault['kind']) => faults.find((one) => one.kind === kind && one.from <= index && index < one.to)
+  const hasBegun = (kind: Fault['kind']): boolean => faults.some((one) => one.kind === kind && one.from <= index)
   if (active('late')) await clock.skip(LATE_MS)
   const startedAt = clock.now()
   const isTimeFor = (kind: Fault['kind']): boolean =>
@@ -104,29 +125,20 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
   const refused = new Set<string>()
   const isRewritten = (): boolean =>
     hasBegun('rewritten') || (active('rewrittenAtNight') ? isTimeFor('rewrittenAtNight') : hasBegun('rewrittenAtNight'))
-  const contentNow = (): string => (isRewritten() ? 'new' : 'old')
+  const contentNow = (): string => (isRewritten() ? 'new' : 'old') + (life.isCorrected ? ', corrected' : '')
   const crashesOn = (node: string): boolean => !!active('crashes') || active('crashesOnNode')?.node === node
+  const isBad = hasBegun('badScript') && !life.isCorrected
+  night.faults = [
+    ...faults.flatMap(({ kind }) => (active(kind) ? kind : [])),
+    ...(isBad ? (['badScript'] as const) : []),
+  ]
   night.content = contentNow()
-  const { error, isKilled } = await runVirtually(world, {
-    options: {
-      scheduled: true,
-      soak: '5s',
-      nodeTimeout: '3m',
-      jobTimeout: month.jobTimeout ?? '10m',
-      olderThan: `${OLDER_THAN_DAYS}d`,
-      maxFailed: month.maxFailed,
-      hasDefaultGroup: true,
-    },
-    content: night.content,
-    editedScript: () => (contentNow() === night.content ? undefined : 'patch'),
-    ...(month.faults.some(({ kind }) => kind.startsWith('crashes')) && {
-      onlyIf: (node) => (crashesOn(node) ? 'ModuleNotFoundError' : 0),
-    }),
-    script: hasBegun('edited') ? 'edited' : 'patch',
-    // Nobody is there to say what has become of a command.
-    assumeDone: [],
-    windows: [{ start: '03:00', end: '03:02' }],
-    receivers: Object.entries(CHANNELS).map(([name, type]) => ({ name, type, isHeartbeat: name === 'heartbeat' })),
+  desk.write('patch.sh', night.content)
+  const stopRewriting = clock.setTimer((active('rewrittenAtNight')?.seconds ?? 0) * 1000, () =>
+    desk.write('patch.sh', contentNow()),
+  )
+  const line = await runLine(desk, night.words, () => ({
+    onlyIf: (node) => (crashesOn(node) ? 'ModuleNotFoundError' : 0),
     post(channel, body) {
       // A receiver that fails asks for each message to be sent again.
       const key = channel + JSON.stringify(body)
@@ -136,28 +148,34 @@ async function liveNight(life: Life, index: number, night: Night): Promise<void>
     diesWhen: () => isTimeFor('killed'),
     isCancelledWhen: () => isTimeFor('cancelled'),
     async command(node) {
-      const command: Night['commands'][number] = {
-        node,
-        at: clock.now(),
-        isBad: hasBegun('badScript'),
-        content: contentNow(),
-      }
+      const command: Night['commands'][number] = { node, at: clock.now(), isBad, content: contentNow() }
       night.commands.push(command)
       await clock.after(COMMAND_MS)
       command.hasSucceeded = active('failing')?.node !== node && active('dying')?.node !== node
       if (command.hasSucceeded) patchedAt.set(node, clock.now())
-      if (command.isBad) cell.patchNode(node, { metadata: { annotations: { [NODE_ANNOTATIONS.noImage]: 'true' } } })
+      if (hasBegun('badScript'))
+        cell.patchNode(node, { metadata: { annotations: { [NODE_ANNOTATIONS.noImage]: isBad ? 'true' : null } } })
       return Number(!command.hasSucceeded)
     },
-  })
-  night.exit = isKilled ? 'Killed' : (error?.kind ?? 'Ok')
+  }))
+  stopRewriting()
+  night.exit = line.exitCode === undefined ? 'Killed' : (EXITS[line.exitCode] ?? 'Interrupted')
+  Object.assign(night, { endedAt: clock.now(), output: line.stdout + line.stderr })
+  Object.assign(night, { result: eventOf(line, 'result'), printed: printedLine(line) })
   await clock.advance(COMMAND_MS)
-  night.claimed = namesOf(cell).filter((name) => {
-    const { outcome, time } = JSON.parse(cell.node(name).metadata.annotations[Annotation.lastMaintenance] ?? '{}')
-    return outcome === 'Succeeded' && Date.parse(time) >= night.opens
-  })
-  night.cordoned = namesOf(cell).filter((name) => cell.node(name).spec.unschedulable)
-  night.history = (await readHistory(cell.api.client()))?.runs ?? []
+  await lookAfter(life, night)
+}
+
+/** Ends the faults that have begun, if the night has paged somebody who is there. Returns the line that they will paste. */
+function answerPage(life: Life, index: number, night: Night): string[] | undefined {
+  const { month, faults } = life
+  const bad = faults.find(({ kind, from }) => kind === 'badScript' && from <= index)
+  const isAnswered = index >= (month.attendedFrom ?? NIGHTS) && hasPaged(night)
+  life.isCorrected ||= bad !== undefined && (isAnswered || index + 1 >= bad.from + (month.correctsAfter ?? NIGHTS))
+  if (!isAnswered) return undefined
+  for (const fault of faults) if (fault.from <= index) fault.to = Math.min(fault.to, index + 1)
+  night.isAnswered = true
+  return night.printed
 }
 
 async function applyUrgentChange({ world, cell, fixed, month }: Life, night: Night): Promise<void> {
@@ -203,27 +221,24 @@ async function liveNights(life: Life): Promise<Night[]> {
     if (isCordoned && !isSuspect && !isPersonAtWork) nights.at(-1)?.drains.push({ node: name, at: clock.now() })
   })
   const firstOpening = Math.ceil(clock.now() / DAY_MS) * DAY_MS + OPENS_MS
+  let pasted: string[] | undefined
   for (let index = 0; index < NIGHTS; index++) {
     const opens = firstOpening + index * DAY_MS
     await clock.skip(opens - SETTLING_MS - clock.now())
-    for (const fault of month.faults.filter(({ from, to }) => index === from || index === to))
+    for (const fault of life.faults.filter(({ from, to }) => index === from || index === to))
       await switchFault(life, fault, index === fault.from)
-    await clock.advance(opens - clock.now())
+    await clock.advance(opens + (month.startsEarly ? -EARLY_MS : START_MS) - clock.now())
     const due = namesOf(cell).filter((name) => (patchedAt.get(name) ?? 0) <= opens - OLDER_THAN_DAYS * DAY_MS)
-    nights.push({
-      opens,
-      due,
-      commands: [],
-      drains: [],
-      messages: [],
-      exit: 'Killed',
-      claimed: [],
-      cordoned: [],
-      history: [],
-    })
-    await liveNight(life, index, nights.at(-1)!)
+    const night: Night = {
+      ...{ opens, due, faults: [], isPasted: pasted !== undefined, words: pasted ?? scheduledLine(life, index) },
+      ...{ commands: [], drains: [], messages: [], exit: 'Killed', endedAt: opens, output: '' },
+      ...{ claimed: [], cordoned: [], history: [], statuses: [] },
+    }
+    nights.push(night)
+    await liveNight(life, index, night)
+    pasted = answerPage(life, index, night)
     isPersonAtWork = index >= (month.urgentFrom ?? NIGHTS) && nights.every(({ urgent }) => urgent?.exit !== 'Ok')
-    if (isPersonAtWork) await applyUrgentChange(life, nights.at(-1)!)
+    if (isPersonAtWork) await applyUrgentChange(life, night)
     isPersonAtWork = false
   }
   return nights
@@ -241,10 +256,14 @@ export async function liveMonth(month: Month): Promise<Night[]> {
       ...(month.hasControlNodes && { hasControlNodes: true }),
       async run(world, cell) {
         world.stopOperator()
+        using desk = deskFor({ clock: world.clock, worlds: new Map([['prod', world]]), silent: new Set() })
         nights = await liveNights({
           world,
           cell,
+          desk,
           month,
+          faults: month.faults.map((one) => ({ ...one })),
+          isCorrected: false,
           patchedAt: new Map(),
           fixed: { content: 'first', nodes: new Set() },
         })

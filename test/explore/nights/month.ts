@@ -40,6 +40,12 @@ export interface Month {
   readonly correctsUrgent?: boolean
   /** Whether the cluster has control nodes, which the schedule does not choose. */
   readonly hasControlNodes?: boolean
+  /** The night from which a person answers each page: they remove the causes, and paste the printed line in the next window. */
+  readonly attendedFrom?: number | undefined
+  /** After how many nights somebody corrects a bad script, and does nothing else. */
+  readonly correctsAfter?: number | undefined
+  /** Whether the scheduler's clock is a few seconds ahead of the API server's. */
+  readonly startsEarly?: boolean
 }
 
 export function generateMonth(seed: number): Month {
@@ -60,5 +66,13 @@ export function generateMonth(seed: number): Month {
   const from = below(NIGHTS - 3)
   const to = from + (kind?.startsWith('crashes') ? 1 + below(4) : 1)
   const later = kind ? [{ kind, node: `worker-${1 + below(workers)}`, from, to, seconds: 2 + below(110) }] : []
-  return { ...month, faults: [...faults, ...later], correctsUrgent: below(3) === 0, hasControlNodes: below(4) === 0 }
+  return {
+    ...month,
+    faults: [...faults, ...later],
+    correctsUrgent: below(3) === 0,
+    hasControlNodes: below(4) === 0,
+    attendedFrom: below(2) === 0 ? below(NIGHTS / 2) : undefined,
+    correctsAfter: below(3) === 0 ? undefined : 1 + below(3),
+    startsEarly: below(8) === 0,
+  }
 }

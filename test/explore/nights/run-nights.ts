@@ -2,15 +2,16 @@
 
 import { judgeSeeds, type SeedOptions } from '../judge-seeds.ts'
 import { judgeNights, RULES } from './judge.ts'
-import { liveMonth, type Night } from './live-month.ts'
+import { liveMonth } from './live-month.ts'
 import { generateMonth } from './month.ts'
+import type { Night } from './night.ts'
 
-function describeNight({ due, commands, exit, messages, urgent }: Night, index: number): string {
+function describeNight({ due, commands, exit, messages, urgent, isPasted, words }: Night, index: number): string {
   const ran = commands.map(({ node, hasSucceeded }) => (hasSucceeded ? node : `${node} (failed)`))
   const told = messages.map(
     ({ channel, body }) => `\n      ${channel}: ${body.text ?? body.event ?? body.event_action ?? ''}`,
   )
-  return `  night ${index}: due ${due.join(' ') || 'none'}; ran on ${ran.join(' ') || 'none'}; ${exit}${told.join('')}${urgent ? `\n      urgent change: ${urgent.exit}` : ''}`
+  return `  night ${index}${isPasted ? ` (${words.join(' ')})` : ''}: due ${due.join(' ') || 'none'}; ran on ${ran.join(' ') || 'none'}; ${exit}${told.join('')}${urgent ? `\n      urgent change: ${urgent.exit}` : ''}`
 }
 
 async function live(seed: number) {

@@ -47,7 +47,9 @@ export interface Line {
   readonly verb: 'maintain' | 'abort' | 'approve'
   readonly only: string | undefined
   readonly retry: readonly string[]
-  readonly assumeDone: readonly string[]
+  readonly words: readonly string[]
+  /** Whether a person has copied it from the output or the message of an earlier line. */
+  readonly isPasted: boolean
   /** The file, as it was when the process began. */
   readonly script: number
   readonly waves: Campaign['waves']
@@ -58,8 +60,13 @@ export interface Line {
   /** Its error with the advice, and all that it has printed or sent. */
   error: string
   text: string
-  /** What the webhook has got. */
-  readonly messages: { event: string; message: string }[]
+  exitCode?: number | undefined
+  /** The first command line of its advice. */
+  printed?: string[] | undefined
+  /** What the webhook, Slack and PagerDuty have got. */
+  readonly messages: { event: string; message: string; reason: string; operation: { type: string } }[]
+  readonly chat: string[]
+  readonly pages: { event_action: string; dedup_key: string }[]
   hasCalledHeartbeat: boolean
   /** The nodes that are cordoned when it has ended. */
   cordoned: readonly Machine[]

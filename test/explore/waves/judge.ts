@@ -16,10 +16,21 @@ import {
   type Story,
   successesOf,
 } from './chronicle.ts'
+import { judgeAdvice, judgeChannels, judgeRefusals } from './judge-endings.ts'
 import { isUnwatchedWithoutProof, judgeEscapes, judgeNeedlessPerson, ROUNDING_MS, seenAt } from './judge-harm.ts'
 import { judgeArrival, judgeStarving } from './judge-progress.ts'
 
-export const RULES = ['Gate', 'Stop', 'Once', 'Arrival', 'Truth', 'NoEscape', 'NoStarving', 'NoNeedlessPerson'] as const
+export const RULES = [
+  'Gate',
+  'Stop',
+  'Once',
+  'Arrival',
+  'Truth',
+  'NoEscape',
+  'NoStarving',
+  'NoNeedlessPerson',
+  'AdviceWorks',
+] as const
 
 export interface Violation {
   readonly rule: (typeof RULES)[number]
@@ -210,8 +221,10 @@ function judgeTruth(story: Story): string[] {
 }
 
 const JUDGES = {
-  ...{ Gate: judgeGate, Stop: judgeStop, Once: judgeOnce, Arrival: judgeArrival, Truth: judgeTruth },
-  ...{ NoEscape: judgeEscapes, NoStarving: judgeStarving, NoNeedlessPerson: judgeNeedlessPerson },
+  ...{ Gate: judgeGate, Stop: judgeStop, Once: judgeOnce, Arrival: judgeArrival, AdviceWorks: judgeAdvice },
+  Truth: (story: Story) => [...judgeTruth(story), ...judgeChannels(story)],
+  ...{ NoEscape: judgeEscapes, NoStarving: judgeStarving },
+  NoNeedlessPerson: (story: Story) => [...judgeNeedlessPerson(story), ...judgeRefusals(story)],
 }
 
 export const judgeWaves = (story: Story): Violation[] =>

@@ -1,15 +1,15 @@
 /** Holds what changes while a campaign is lived through, and moves its clock. */
 
-import type { Fleet, RoundProcess } from '../../support/harness/virtual-round.ts'
+import type { Desk, LineProcess } from '../../support/harness/virtual-cli.ts'
 import type { Campaign } from './campaign.ts'
 import type { Call, Line, Machine, Span, Story } from './chronicle.ts'
 
 export interface Life {
-  readonly fleet: Fleet
+  readonly fleet: Desk
   readonly story: Story
   /** What is going to happen, in order. Timers would not do, because a jump of the clock fires them all at its end. */
   readonly agenda: { at: number; act: () => unknown }[]
-  readonly running: Map<Line, RoundProcess>
+  readonly running: Map<Line, LineProcess>
   /** The machines on which pods fail now, with the call that has broken each. */
   readonly broken: Map<Machine, Call>
   /** The file. */

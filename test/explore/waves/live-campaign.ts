@@ -2,6 +2,7 @@
 
 import { DAY_MS } from '../../../src/base/day.ts'
 import { updateLease } from '../../../src/runs/run-lock.ts'
+import { deskFor } from '../../support/harness/virtual-cli.ts'
 import { inFleet } from '../../support/harness/virtual-round.ts'
 import type { Stored } from '../clusters/api-server.ts'
 import { type Campaign, HOUR_MS, type Mishap, WINDOW_MS } from './campaign.ts'
@@ -75,7 +76,8 @@ async function liveNights(life: Life): Promise<void> {
 }
 
 export const liveCampaign = (campaign: Campaign): Promise<Story> =>
-  inFleet(campaign.sizes, async (fleet) => {
+  inFleet(campaign.sizes, async (clusters) => {
+    using fleet = deskFor(clusters)
     const story: Story = { campaign, machines: [], calls: [], cordons: [], harms: [], spans: [], lines: [], edits: [] }
     const life: Life = {
       ...{ fleet, story, agenda: [], running: new Map(), broken: new Map() },

@@ -55,23 +55,16 @@ async function respondToHarm(life: Life): Promise<void> {
   editAfterHarm(life, noon)
 }
 
-/** Does what an error advises for single nodes. A node that can get the command again is not assumed to have had it. */
-async function decideOnNodes(life: Life, { error }: Line): Promise<void> {
-  const only = [...error.matchAll(/--context (c\d)/g)].at(-1)?.[1]
-  if (only === undefined) return
-  const after = (words: string): string[] => [
-    ...new Set(
-      error.matchAll(new RegExp(`${words} (worker-\\d+(, worker-\\d+)*)`, 'g')).flatMap((one) => one[1]!.split(', ')),
-    ),
-  ]
-  const present = machinesIn(life, only)
-  const retry = after('--retry')
-  const assumeDone = after('--assume-done').filter(
-    (name) => !retry.includes(name) && !present.some(({ node }) => node === name),
-  )
-  if (retry.length + assumeDone.length > 0) await perform(life, { only, retry, assumeDone })
-  else for (const machine of present) if (after('uncordon').includes(machine.node)) uncordon(life, machine)
+/** Pastes the first line of the advice. Without one, an error may still advise to uncordon a node that has been repaired. */
+async function decideOnNodes(life: Life, { error, printed }: Line): Promise<void> {
+  if (printed) return await perform(life, { pasted: printed })
+  const [, context = '', names = ''] = /^(c\d):.*uncordon (worker-\d+(?:, worker-\d+)*)/.exec(error) ?? []
+  for (const machine of machinesIn(life, context)) if (names.split(', ').includes(machine.node)) uncordon(life, machine)
 }
+
+/** Returns the words of the last `kobe node approve` that a line has advised. */
+const approvalIn = ({ text }: Line, more = ''): string[] | undefined =>
+  [...text.matchAll(new RegExp(`\`(kobe node approve [^\`]*${more})\``, 'g'))].at(-1)?.[1]?.split(' ')
 
 /** A rejection of a script that they trust is lifted only after three nights, so that the judge sees it hold. */
 const PATIENCE = 3
@@ -83,12 +76,11 @@ async function followAdvice(life: Life): Promise<void> {
   const isTrusted = life.script !== life.badScript || noonsSinceHarm(life) === 0
   if (last.error.includes(REJECTED)) {
     const rejected = nights.slice(-PATIENCE).filter(({ error }) => error.includes(REJECTED))
-    if (isTrusted && rejected.length === PATIENCE) await perform(life, { verb: 'approve' })
+    if (isTrusted && rejected.length === PATIENCE) await perform(life, { pasted: approvalIn(last, 'yaml')! })
     return
   }
-  const only = /kobe node approve[^;`]*?--context (c\d)/.exec(last.text)?.[1]
-  if (only) await perform(life, { verb: 'approve', only })
-  else if (last.error.includes('stricter rules')) await perform(life, { verb: 'approve' })
+  const approval = approvalIn(last, last.error.includes('stricter rules') ? 'yaml' : String.raw`--context c\d`)
+  if (approval) await perform(life, { pasted: approval })
   else if (isTrusted) await decideOnNodes(life, last)
 }
 

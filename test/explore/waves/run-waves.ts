@@ -10,15 +10,8 @@ import { liveCampaign } from './live-campaign.ts'
 
 type Event = [at: number, text: string]
 
-const titleOf = ({ verb, only, retry, assumeDone = [] }: Line): string =>
-  [
-    verb,
-    only && `--context ${only}`,
-    ...retry.map((node) => `--retry ${node}`),
-    ...assumeDone.map((node) => `--assume-done ${node}`),
-  ]
-    .filter(Boolean)
-    .join(' ')
+const titleOf = ({ verb, only, isPasted, words }: Line): string =>
+  isPasted ? words.join(' ') : [verb, only && `--context ${only}`].filter(Boolean).join(' ')
 
 /** Leaves out the nights that changed nothing, and ended as the line before did. */
 function eventsOfLines({ lines, calls }: Story): Event[] {
@@ -29,7 +22,7 @@ function eventsOfLines({ lines, calls }: Story): Event[] {
     )
     .map((line) => [
       line.to,
-      `${titleOf(line)} ends: ${endOf(line)}${line.end === 'Unfinished' ? (line.text.match(/Waiting: .*?\.(?= |$)/g)?.at(-1) ?? '') : ''}`,
+      `${titleOf(line)} ends: ${endOf(line)}${line.end === 'Unfinished' ? (line.text.match(/Waiting: .*/g)?.at(-1) ?? '') : ''}`,
     ])
 }
 

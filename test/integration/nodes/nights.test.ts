@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { judgeNights, RULES } from '../../explore/nights/judge.ts'
-import { liveMonth, type Night } from '../../explore/nights/live-month.ts'
+import { liveMonth } from '../../explore/nights/live-month.ts'
 import { generateMonth } from '../../explore/nights/month.ts'
+import type { Night } from '../../explore/nights/night.ts'
 import { NODE, ROOT } from '../../support/run.ts'
 
 test.for(Array.from({ length: 20 }, (_, at) => at + 1))('the month of seed %i has no violation', async (seed) => {

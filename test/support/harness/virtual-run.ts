@@ -22,7 +22,7 @@ import type { FakeClock } from '../fakes/fake-clock.ts'
 const START_MS = 400
 const STEP_MS = 2_000
 const MAX_RUN_MS = 180 * 60_000
-const ONLY_IF = ['only-if', '{node}']
+export const ONLY_IF = ['true', 'only-if', '{node}']
 
 export interface RunWorld {
   readonly api: FakeApiServer
@@ -193,7 +193,7 @@ export function callerOf(
     runCommand: (call) => command(call.values.node, call),
     async capture(call) {
       if (life.signal.aborted) return { outcome: 0, stdout: [], line: '' }
-      if (call.command !== ONLY_IF) return { outcome: await answerOf(run, call), stdout: [], line: '' }
+      if (call.command.join() !== ONLY_IF.join()) return { outcome: await answerOf(run, call), stdout: [], line: '' }
       const answer = run.onlyIf!(call.values!.node)
       return typeof answer === 'string'
         ? { outcome: 1, stdout: [], line: answer }

@@ -63,11 +63,12 @@ export async function connect(
   const files = { ofRun: choice.files, ofCaller: defaultKubeconfigs(context) }
   const commandCluster = new CommandCluster({ ...cluster, context: name }, files, processEnv())
   const terminal = { context, request, cluster, commandCluster, ending: new AbortController() }
+  const caller = { ...callerAt(terminal), receivers }
   return {
     terminal,
     clusterOptions: request.clusterOptions,
     cluster: { ...cluster, client: { ...cluster.client, close }, clientAt: clientsWith(cluster.credentials) },
-    caller: { ...callerAt(terminal), receivers },
+    caller: context.virtual?.callerOf(caller, cluster) ?? caller,
     async report({ abort, ending, undelivered = [] }) {
       if (abort) await printAbort(terminal, abort)
       if (ending) printRunResult({ ...terminal, ...ending }, undelivered)
