@@ -33,6 +33,9 @@ export interface NodeAccount {
   readonly time?: string
 }
 
+/** A node with the cause of what has become of it. */
+export type NodeCause = Readonly<Record<'node' | 'why', string>>
+
 /** The most nodes that one list in a message names. */
 export const MAX_NAMED_NODES = 20
 

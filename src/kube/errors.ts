@@ -63,3 +63,11 @@ export async function ignoreLostRace(write: () => Promise<unknown>): Promise<boo
     throw error
   }
 }
+
+/** Returns a handler for `catch`, which passes the message of a failed request on, and throws any other error again. */
+export const ifKubeError =
+  <T = undefined>(handle?: (message: string) => T) =>
+  (error: unknown): T => {
+    if (!isKubeError(error)) throw error
+    return handle?.(error.message) as T
+  }

@@ -12,38 +12,19 @@ import type { RunEnd } from '../core/maintain/plan-run-end.ts'
 import { planReceipts } from '../core/maintain/receipts.ts'
 import { isFinished, type RunRecord, roomOf, unfinishedCommands } from '../core/maintain/record.ts'
 import { nodesToGiveBack } from '../core/maintain/retirement-checks.ts'
+import { unreleasedError } from '../core/maintain/run-error.ts'
 import { withoutTimesAhead } from '../core/maintain/stored-times.ts'
 import { watchedBy } from '../core/maintain/unsettled-change.ts'
 import { sameStatus } from '../core/status-equality.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { leaderClient } from '../kube/election/leader-client.ts'
-import { type CordonedNode, cordonedNodes } from './cordoned-nodes.ts'
+import type { Leftovers, Outcome } from './caller.ts'
+import { cordonedNodes } from './cordoned-nodes.ts'
 import { keepHistory } from './history-store.ts'
 import { findBrokenNodes, hasTraces, leaveReceipts, listNodes, releaseNodes, suspectNodes } from './node-marks.ts'
 import { newPart } from './require-rights.ts'
 import { removeRecord, type StoredRun } from './run-store.ts'
-import { type Session, unreleasedError, withRetries } from './session.ts'
-
-/**
- * What an unfinished run leaves behind: workloads that have not recovered (`damage`), and nodes whose change was not
- * verified. The user is warned about these before the run's record is deleted.
- */
-interface Leftovers {
-  readonly damage: readonly string[]
-  readonly unverified: readonly string[]
-  /** The last message of a run that was killed while moved pods failed or had not recovered. Such a run has no `damage`. */
-  readonly unsettled?: string
-  /** The nodes that have a new taint, fewer resources or failing pods since their command. The abort cordons them as suspect. */
-  readonly broken?: readonly string[]
-  /** The nodes that came back from their command, and are down now. */
-  readonly down?: readonly string[]
-  /** The other nodes that have had the same command as a suspect node, or as one that is down. */
-  readonly sameChange?: readonly string[]
-  /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
-  readonly givenBack?: readonly string[]
-  /** The nodes in `givenBack` for which the user's command has already started. */
-  readonly commanded?: readonly string[]
-}
+import { type Session, withRetries } from './session.ts'
 
 function leftoversOf(
   { request }: Session,
@@ -134,23 +115,14 @@ async function removeRun(
   if (record !== undefined) await leaveAccount(session, client, record, now)
   if (!stored?.isWaiting) {
     const unreleased = await releaseNodes(client, await listNodes(client), { record, isFinal: true, givesBack, now })
-    if (unreleased.length > 0) throw unreleasedError(session, unreleased)
+    if (unreleased.length > 0) throw unreleasedError({ ...session, unreleased })
     const room = record && roomOf(record.options)
     if (room !== undefined) await deletePlaceholders(client, room)
   }
   if (stored !== undefined) await removeRecord(client, record?.id, session.lock.identity)
 }
 
-export interface Abort {
-  /** Whether anything has been removed or given back. */
-  readonly aborted: boolean
-  readonly hasRun: boolean
-  readonly cordoned: readonly CordonedNode[]
-  readonly suspects: readonly string[]
-  readonly leftovers: Leftovers
-}
-
-export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<Abort> {
+export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<Outcome> {
   const { caller, request, cluster, lock } = session
   const client = leaderClient(cluster.client, () => !lock.isHeld)
   const nodes = await listNodes(client)
@@ -168,5 +140,7 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   }
   const left = leftovers.broken ? await listNodes(client) : nodes
   const cordoned = cordonedNodes(left, record, request).filter(({ node }) => !givesBack?.has(node))
-  return { aborted, hasRun, cordoned, suspects: suspectsOfRun(left), leftovers }
+  const abort = { aborted, hasRun, cordoned, suspects: suspectsOfRun(left), leftovers }
+  if (!request.keepsVerdict) await caller.showOutcome({ abort })
+  return { abort }
 }

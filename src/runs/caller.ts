@@ -1,13 +1,16 @@
 /** Defines what passes between a run and its caller: a cluster with its clock, callbacks for everything outside of it, and the ending. */
 
+import type { NodeCause } from '../api/node-outcomes.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../api/v1alpha1/node-operation.ts'
+import type { Receiver } from '../api/v1alpha1/notifications.ts'
+import type { Endpoint } from '../controllers/notifications/send.ts'
 import type { Account } from '../core/maintain/account.ts'
-import type { Halt, RunError } from '../core/maintain/maintain-request.ts'
+import type { Ending } from '../core/maintain/ending.ts'
+import type { Halt } from '../core/maintain/maintain-request.ts'
 import type { NodeChanges } from '../core/maintain/node-changes.ts'
 import type { CommandOutcome, RunRecord } from '../core/maintain/record.ts'
 import type { CommandValues, Surroundings } from '../core/maintain/targets.ts'
-import type { Verdict } from '../core/maintain/verdict.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Note } from '../core/plan.ts'
 import type { Timeline } from '../core/timeline/timeline.ts'
@@ -16,11 +19,9 @@ import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import type { request } from '../net/request.ts'
 import type { ClientAt } from '../providers/provider.ts'
-import type { Choice, SkippedNode } from './choose-nodes.ts'
+import type { Choice } from './choose-nodes.ts'
 import type { CordonedNode } from './cordoned-nodes.ts'
-import type { UnreleasedNode } from './node-marks.ts'
 import type { startPrivateHost } from './private-host.ts'
-import type { RunReceiver } from './run-notifier.ts'
 
 export interface RunCluster {
   /** `close` also ends any credential plugin that is waiting for a login. */
@@ -69,34 +70,74 @@ export interface RunResult extends NodeChanges {
   readonly doneWithOtherCommand?: readonly string[]
   readonly notDone: readonly string[]
   readonly suspects: readonly string[]
-  readonly skipped: readonly SkippedNode[]
+  readonly skipped: readonly NodeCause[]
   /** The nodes that the run has gone on without, by `--skip` or `--max-failed`. */
-  readonly setAside: readonly SkippedNode[]
+  readonly setAside: readonly NodeCause[]
   readonly cordoned: readonly CordonedNode[]
   /** The nodes from which Kobe could not remove the run's annotations and taints, because the cluster refused the write. */
-  readonly unreleased: readonly UnreleasedNode[]
+  readonly unreleased: readonly NodeCause[]
   readonly resumable: boolean
 }
 
-export interface Ending {
-  /** It is undefined if the run could not clean up. */
-  readonly account: Account | undefined
-  readonly verdict: Verdict
-  /** How many nodes this process has finished. */
-  readonly finished: number
-  readonly record: RunRecord
-  readonly operation: NodeOperation | undefined
-  readonly timeline: Timeline | undefined
-  /** Whether the operation has ended, and was not cut short. */
-  readonly hasEnded: boolean
-  /** It is undefined if the run could not clean up. */
-  readonly result: RunResult | undefined
-  /** What to do after a failed operation. */
-  readonly remedy: string | undefined
-  readonly error: RunError | undefined
-  /** The finished nodes that still exist. */
-  readonly remaining: readonly string[]
+/**
+ * What an unfinished run leaves behind: workloads that have not recovered (`damage`), and nodes whose change was not
+ * verified. The user is warned about these before the run's record is deleted.
+ */
+export interface Leftovers {
+  readonly damage: readonly string[]
+  readonly unverified: readonly string[]
+  /** The last message of a run that was killed while moved pods failed or had not recovered. Such a run has no `damage`. */
+  readonly unsettled?: string
+  /** The nodes that have a new taint, fewer resources or failing pods since their command. The abort cordons them as suspect. */
+  readonly broken?: readonly string[]
+  /** The nodes that came back from their command, and are down now. */
+  readonly down?: readonly string[]
+  /** The other nodes that have had the same command as a suspect node, or as one that is down. */
+  readonly sameChange?: readonly string[]
+  /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
+  readonly givenBack?: readonly string[]
+  /** The nodes in `givenBack` for which the user's command has already started. */
+  readonly commanded?: readonly string[]
 }
+
+export interface Abort {
+  /** Whether anything has been removed or given back. */
+  readonly aborted: boolean
+  readonly hasRun: boolean
+  readonly cordoned: readonly CordonedNode[]
+  readonly suspects: readonly string[]
+  readonly leftovers: Leftovers
+}
+
+/** An ending, with as much as is known of its run. The account and the result are absent if the run could not clean up. */
+export interface Conclusion extends Ending {
+  readonly account?: Account
+  readonly result?: RunResult
+  /** How many nodes this process has finished, and the retired nodes that still exist. */
+  readonly finished?: number
+  readonly remaining?: readonly string[]
+  readonly record?: RunRecord
+  readonly operation?: NodeOperation | undefined
+  readonly timeline?: Timeline | undefined
+  /** Whether the operation has ended, and was not cut short. */
+  readonly hasEnded?: boolean
+}
+
+/** What has become of a request. A dry run and an abort have no ending, unless they are refused. */
+export interface Outcome extends Partial<Conclusion> {
+  readonly abort?: Abort
+  readonly undelivered?: readonly FailedReceiver[]
+  /** Set if a dry run has found that the run would be refused. */
+  readonly refusesPlan?: boolean
+}
+
+export interface RunReceiver extends Receiver {
+  readonly endpoint: Endpoint
+  /** A heartbeat is a webhook that gets only `Succeeded` and `Unfinished`, also from a run that had nothing to do. */
+  readonly isHeartbeat?: boolean
+}
+
+export type FailedReceiver = Readonly<Record<'receiver' | 'why', string>>
 
 export interface Caller {
   /** The name of this process in the run's lock, and that of its machine. */
@@ -131,7 +172,8 @@ export interface Caller {
   /** Returns why an operation has failed, without what the caller shows by itself. */
   causeOf(ended: NodeOperationStatus): string | undefined
   /** Is called before the last notification, which may take a while. */
-  keepReport(ending: Ending): void
+  keepReport(conclusion: Conclusion): void
+  showOutcome(outcome: Outcome): Promise<void>
   /** Replaces what is too slow, or too rare, on a virtual clock. */
   readonly virtual?: {
     readonly tickMs: number

@@ -2,7 +2,7 @@
 
 import type { Node } from '../api/builtin/node.ts'
 import { hasReadyCondition } from '../api/node-facts.ts'
-import { namesOf } from '../api/node-outcomes.ts'
+import { type NodeCause, namesOf } from '../api/node-outcomes.ts'
 import { idleFacts } from '../controllers/cluster/members.ts'
 import { nodeSaysDoNotDisrupt } from '../core/drain/do-not-disrupt.ts'
 import { failuresOf, withFailures } from '../core/maintain/failures.ts'
@@ -16,13 +16,8 @@ import { hasOpenFailures, isClosedByRun } from '../core/maintain/unsettled-chang
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Clock } from '../kube/clock.ts'
 
-export interface SkippedNode {
-  readonly node: string
-  readonly why: string
-}
-
 /** The nodes for which `--only-if` has said that they need no work, and those for which it has ended with an error. */
-export type Answers = Readonly<Record<'unneeded' | 'unanswered', readonly SkippedNode[]>>
+export type Answers = Readonly<Record<'unneeded' | 'unanswered', readonly NodeCause[]>>
 
 interface Choosing {
   readonly runner: { readonly clock: Clock; plan(signal: AbortSignal): Promise<RolloutPlan> }
@@ -41,7 +36,7 @@ interface Choosing {
 
 export interface Choice {
   readonly plan: RolloutPlan
-  readonly skipped: readonly SkippedNode[]
+  readonly skipped: readonly NodeCause[]
   /** Whether a schedule has replaced its unfinished run with a new one. */
   readonly isRenewed?: boolean
 }

@@ -9,13 +9,14 @@ import { refusal } from '../core/maintain/maintain-request.ts'
 import { plannedNodes } from '../core/maintain/next-night.ts'
 import { nodesByName } from '../core/maintain/node-changes.ts'
 import { refuseUnfinished } from '../core/maintain/prepare.ts'
+import { unreleasedError } from '../core/maintain/run-error.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Run } from './follow-run.ts'
 import { keepHistory } from './history-store.ts'
 import { hasTraces, listNodes, releaseNodes, reopenNodes, takeOverCordons } from './node-marks.ts'
 import { markBegun } from './rounds/mark-store.ts'
 import { type Found, readRun } from './run-store.ts'
-import { haltOf, refuseFrozen, type Session, takeLock, unreleasedError, withRetries } from './session.ts'
+import { haltOf, refuseFrozen, type Session, takeLock, withRetries } from './session.ts'
 
 export function requireAccepted({ refused }: RolloutPlan): void {
   if (refused !== undefined)
@@ -48,7 +49,7 @@ async function settleFormerRun(session: Claiming, nodes: readonly Node[]): Promi
   const refused = await withRetries(session, async () =>
     releaseNodes(cluster.client, await listNodes(cluster.client), { record, isFinal: false, yields: true, now }),
   )
-  if (refused.length > 0) throw unreleasedError(session, refused)
+  if (refused.length > 0) throw unreleasedError({ ...session, unreleased: refused })
 }
 
 export async function claim(session: Claiming, plan: RolloutPlan, nodes: readonly Node[]): Promise<void> {

@@ -1,211 +1,155 @@
-/** Ends a run of `kobe node maintain` or `retire` with its verdict, and says what is left to do. */
+/** Releases the nodes of a run whose work is over, takes its account, and stores what outlasts it. */
 
-import { remedyFor, withoutCodes } from '../api/causes.ts'
-import { describeCauses, hasGoneWrong, MAX_NAMED_NODES } from '../api/node-outcomes.ts'
+import type { Node } from '../api/builtin/node.ts'
+import { namesOf } from '../api/node-outcomes.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
-import { plural } from '../base/plural.ts'
-import { someOf } from '../base/some-of.ts'
-import { leftNodes } from '../core/maintain/account.ts'
-import { describeOutcome, hasSucceeded, mayStillRun } from '../core/maintain/command-stage.ts'
-import { RunError } from '../core/maintain/maintain-request.ts'
-import { nodesDownAgain } from '../core/maintain/node-changes.ts'
+import { MAX_LISTED } from '../api/v1alpha1/operation-result.ts'
+import { accountOf, doneNodes, leftNodes, suspectsOf } from '../core/maintain/account.ts'
+import { withFinishedNodes } from '../core/maintain/command-stage.ts'
+import { type EndOfRun, endingOfRun } from '../core/maintain/ending.ts'
+import { setAsideNodes } from '../core/maintain/failures.ts'
+import { isSuspectOfRun, nodeChanges } from '../core/maintain/node-changes.ts'
 import { withLastPart } from '../core/maintain/parts.ts'
-import { isRepeatable } from '../core/maintain/prepare.ts'
-import { isFinished, isSkipped, unfinishedCommands } from '../core/maintain/record.ts'
-import { type Repair, repairOfNodes } from '../core/maintain/repair.ts'
-import { describeRequest } from '../core/maintain/requests.ts'
-import { howToReplaceSuspects } from '../core/maintain/retirement-checks.ts'
-import { type EndOfRun, verdictOf } from '../core/maintain/verdict.ts'
+import { staysCordoned } from '../core/maintain/plan-run-end.ts'
+import { planReceipts } from '../core/maintain/receipts.ts'
+import { changeOf, isSkipped, type RunRecord } from '../core/maintain/record.ts'
+import { retirementResult } from '../core/maintain/retirement-checks.ts'
+import { errorOfRun, leftOutError, lostError, type Released } from '../core/maintain/run-error.ts'
 import { reportOf } from '../core/notifications/transitions.ts'
-import { isKubeError } from '../kube/errors.ts'
-import type { Ending, RunResult } from './caller.ts'
-import { type CleanedUp, cleanUp, isPostponed } from './clean-up.ts'
+import { leaderClient } from '../kube/election/leader-client.ts'
+import { ifKubeError } from '../kube/errors.ts'
+import type { Conclusion, RunResult } from './caller.ts'
+import type { Choice } from './choose-nodes.ts'
+import { cordonedNodes, describeCordoned } from './cordoned-nodes.ts'
 import type { Ended, Run } from './follow-run.ts'
-import { keepVerdict } from './history-store.ts'
-import { leftOutError, nodesInTheWay } from './left-out.ts'
-import { markRun } from './rounds/mark-store.ts'
-import { haltOf, unreleasedError, withRetries } from './session.ts'
+import { keepEnding, listNodesFor } from './history-store.ts'
+import { leaveReceipts, listNodes, releaseNodes } from './node-marks.ts'
+import { markBegun, markRun } from './rounds/mark-store.ts'
+import { haltOf, type Session, withRetries } from './session.ts'
 
-function howToGoOn({ request, store: { record } }: Run, { result: { suspects }, notBack }: CleanedUp): string {
-  if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
-  const leftOut = record.operation?.result?.leftOut?.filter(({ reason }) => reason !== NodeReason.WindowClosed) ?? []
-  const choices = unfinishedCommands(record).map(([name, command]) => {
-    const flags = `--retry ${name} or --assume-done ${name}`
-    if (leftOut.some((one) => one.name === name)) return `${name} stays cordoned until a run that can take it`
-    if (command.vanished) return `that goes on without ${name}`
-    if (mayStillRun(command)) return `${name} also needs ${flags}`
-    if (notBack.includes(name)) return `that waits for ${name} again, unless you add --skip ${name}`
-    return hasSucceeded(command)
-      ? `that waits for ${name} again, unless you add ${flags}`
-      : `that runs it again for ${name}, unless you add --assume-done ${name}`
-  })
-  const repeat = `repeat your command line${isRepeatable(request) && choices.length === 0 ? '' : ' with --resume'}`
-  return [repeat, ...choices, 'or give up with --abort'].join('; ')
+/** The result lists at most `MAX_LISTED` left-out nodes. If that list is full, one of the unlisted nodes is assumed to wait for a resume. */
+function isPostponed(run: Run, ended: Ended | undefined): boolean {
+  const { leftOut = [] } = ended?.result ?? {}
+  const mayHaveOne = leftOut.length === MAX_LISTED || leftOut.some(({ reason }) => reason === NodeReason.WindowClosed)
+  const isHalted = run.cluster.clock.now() >= (run.until ?? Number.POSITIVE_INFINITY) || haltOf(run) !== undefined
+  return ended?.phase === 'Succeeded' && isHalted && mayHaveOne
 }
 
-/**
- * Returns the error for a run that lost its lock or the API server. It lists the outcomes of the unfinished commands,
- * because the record in the cluster may not have them.
- */
-function lostError({ lock, store }: Run, cause = lock.trouble): RunError {
-  const outcomes = unfinishedCommands(store.record).map(
-    ([name, one]) => `${name} was left cordoned: ${describeOutcome(one)}`,
+/** Returns true if the run is over for good, and will not be resumed. */
+function isOver(run: Run, ended: Ended | undefined, nodes: readonly Node[]): boolean {
+  const { record } = run.store
+  const isUntouched =
+    run.request.mode === 'start' && record.lastBatch === undefined && ended?.reason !== NodeReason.NodeNotEmpty
+  // A retirement repairs no node, so a suspect one is from an earlier run, and does not keep it open.
+  const needsRepair = (node: Node): boolean => !record.options.retirement && isSuspectOfRun(node)
+  const isUnfinished = nodes.some(
+    (node) => !isSkipped(record, node.metadata.name) && (staysCordoned(node, record) || needsRepair(node)),
   )
-  return new RunError(
-    'Lost',
-    `the run has lost ${lock.lost === undefined ? 'the API server' : 'its lock'}, and could not clean up`,
-    {
-      why: [lock.lost ?? cause, ...outcomes].join('; '),
-      fix: 'unless somebody else has taken over, repeat your command line with --resume, or give up with --abort',
-      isUnfinished: true,
-    },
-  )
+  return !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
+}
+
+async function release(run: Run, ended: Ended | undefined): Promise<Released> {
+  const { cluster, caller, runner, store, lock } = run
+  const client = leaderClient(cluster.client, () => !lock.isHeld)
+  store.record = withFinishedNodes(store.record, await listNodes(client))
+  await runner.save()
+  await runner.keepTurns(true)
+  await runner.save()
+  // The nodes are listed again after each kind of write, because the next is fenced by versions that it has changed.
+  const turned = await listNodesFor(client, changeOf(store.record.options))
+  const { record } = store
+  const now = cluster.clock.now()
+  const account = accountOf(record, { nodes: turned, now, unneeded: namesOf(run.skipped) })
+  const receipts = planReceipts(record, account.nodes, turned, now)
+  await leaveReceipts(client, receipts)
+  const nodes = receipts.length > 0 ? await listNodes(client) : turned
+  const isFinal = isOver(run, ended, nodes)
+  const unreleased = await releaseNodes(client, nodes, { record, isFinal, now })
+  const cause = ended && caller.causeOf(ended)
+  const why = cause && [cause, ...run.checks.lastLinesFor(cause)].join('. ')
+  const known = { ...run, record, account, nodes, ended, unreleased, why, resumable: !isFinal || unreleased.length > 0 }
+  const halt: Released['halt'] = (fix) => haltOf(run, fix)
+  return { ...known, halt, requests: lock.requests, isPostponed: isPostponed(run, ended), stop: caller.cancel.reason }
+}
+
+/** Returns the lists of the documented JSON event, most of which group the account's nodes. */
+function resultOf(end: Released, skipped: Choice['skipped']): RunResult {
+  const { request, record, account, nodes, ended, unreleased, resumable } = end
+  const { retirement } = record.options
+  const outdated = namesOf(doneNodes(account).filter(({ outcome }) => outcome === 'Outdated'))
+  return {
+    ...(retirement && retirementResult(record, nodes, ended?.phase === 'Succeeded' && !resumable)),
+    done: namesOf(doneNodes(account)),
+    ...(outdated.length > 0 && { doneWithOtherCommand: outdated }),
+    notDone: namesOf(account.nodes.filter(({ outcome, isLeft }) => isLeft || outcome === 'Skipped')),
+    vanished: namesOf(account.nodes.filter(({ outcome }) => outcome === 'Vanished')),
+    joined: account.joined,
+    suspects: suspectsOf(record, nodes),
+    skipped,
+    setAside: setAsideNodes(record),
+    cordoned: cordonedNodes(nodes, record, request),
+    unreleased,
+    resumable,
+    systems: retirement ? [] : nodeChanges(record, nodes).systems,
+  }
 }
 
 /** Returns what the operation says of its end, without its own count of the nodes, which the account replaces. */
 function detailsOf(ended: Ended, now: number): EndOfRun['operation'] {
-  const { phase, reason, lastState, message = '', result } = ended
+  const { phase, message = '', result } = ended
   const isCounted = result !== undefined && phase !== 'Failed'
   const rest = isCounted ? message.replace(`${result.summary}. `, '').replace(result.summary, '') : message
-  return { hasSucceeded: phase === 'Succeeded', reason, lastState, details: reportOf(rest, now, ended).message }
+  return { ...ended, details: reportOf(rest, now, ended).message }
 }
 
-type Conclusion = Pick<Ending, 'account' | 'result' | 'remedy' | 'error' | 'verdict' | 'finished'>
-
-function judge(
-  run: Run,
-  ended: Ended | undefined,
-  cleaned: CleanedUp | undefined,
-  error: RunError | undefined,
-): Conclusion {
-  const { account, result } = cleaned ?? {}
-  const finished = result?.done.filter((node) => !run.finishedBefore.has(node)).length ?? 0
-  const operation = ended && detailsOf(ended, run.cluster.clock.now())
-  const verdict = verdictOf({ isScheduled: run.request.isScheduled, account, finished, error, operation })
-  const remedy = cleaned && ended?.phase === 'Failed' ? remedyOfRun(run, cleaned, ended) : undefined
-  return { account, result, remedy, error, verdict, finished }
-}
-
-/** Cleans up. The history and the mark of a round are written before the record is removed, so that a kill between the two loses no run. */
-async function conclude(run: Run, ended: Ended | undefined): Promise<Conclusion> {
-  const { store } = run
-  if (!run.lock.isHeld) return judge(run, ended, undefined, lostError(run))
+/** The history and the mark of a round are written before the record is removed, so that a kill between the two loses no run. */
+async function cleanUp(run: Run, ended: Ended | undefined, facts: EndOfRun): Promise<Conclusion> {
+  const { store, finishedBefore } = run
   store.record = withLastPart(store.record, { ended: ended?.phase ?? 'Interrupted' })
-  try {
-    const cleaned = await withRetries(run, () => cleanUp(run, ended))
-    const conclusion = judge(run, ended, cleaned, errorOf(run, cleaned, ended))
-    const verdict = await keepVerdict(run, store.record, cleaned.account, conclusion.verdict)
-    await withRetries(run, () => markRun(run, store.record, cleaned.account))
-    if (!cleaned.result.resumable) await withRetries(run, () => store.remove())
-    return { ...conclusion, verdict }
-  } catch (error) {
-    if (isKubeError(error)) return judge(run, ended, undefined, lostError(run, error.message))
-    throw error
-  }
+  const released = await withRetries(run, () => release(run, ended))
+  const { record, account, nodes, resumable } = released
+  const finished = doneNodes(account).filter(({ node }) => !finishedBefore.has(node)).length
+  const own = endingOfRun({ ...facts, account, hasProgress: finished > 0, error: errorOfRun(released) })
+  const ending = await keepEnding(run, record, account, own)
+  await withRetries(run, () => markRun(run, record, account))
+  if (!resumable) await withRetries(run, () => store.remove())
+  const remaining = retirementResult(record, nodes, true).deletable
+  return { ...ending, account, finished, remaining, result: resultOf(released, run.skipped) }
 }
 
-export async function endRun(run: Run, ended: Ended | undefined): Promise<Ending> {
-  const { runner, store } = run
-  const conclusion = await conclude(run, ended)
-  return {
-    ...conclusion,
-    record: store.record,
-    operation: runner.operation,
-    timeline: await runner.timeline(),
-    hasEnded: ended !== undefined,
-    remaining: conclusion.result?.done.filter((node) => runner.hasNode(node)) ?? [],
-  }
-}
-
-/** Returns how to repair the changed nodes, if some are suspect, or a service check has failed after the command has run. */
-function repairOf({ store: { record } }: Run, result: RunResult, reason: string | undefined): Repair | undefined {
-  if (!result.resumable || record.options.retirement) return undefined
-  const patched = result.suspects.filter((name) => isFinished(record.commands.get(name)) && !isSkipped(record, name))
-  const isLateFailure =
-    reason === NodeReason.HealthCheckFailing && result.done.length > 0 && unfinishedCommands(record).length === 0
-  return patched.length > 0 || isLateFailure ? repairOfNodes(record, patched) : undefined
-}
-
-function remedyOfRun(run: Run, cleaned: CleanedUp, ended: Ended | undefined): string {
-  const { request } = run
-  const { result, notBack } = cleaned
-  const { reason, result: { obstacle } = {} } = ended ?? {}
-  const goOn = (): string => repairOf(run, result, reason)?.advice ?? howToGoOn(run, cleaned)
-  if (reason === NodeReason.OldPoolGrows) return remedyFor(reason, request.verb) ?? goOn()
-  const next = result.resumable ? goOn() : 'start a new run, because no node was drained'
-  const isStillDown = reason === NodeReason.NodeTimeout && notBack.length > 0
-  const repair = isStillDown ? `bring ${someOf(notBack)} back` : remedyFor(reason, request.verb, obstacle)
-  const down = nodesDownAgain(run.store.record, cleaned.nodes).filter((name) => !result.suspects.includes(name))
-  const others = result.done.filter((name) => !down.includes(name))
-  const watched = others.length > 0 ? `, and watch ${someOf(others)}` : ''
-  const doubt = down.length > 0 && `find out whether the command has taken ${someOf(down)} down${watched}`
-  return [doubt, repair, next].filter(Boolean).join('; then ')
-}
-
-function failure(run: Run, cleaned: CleanedUp, ended: Ended, why: string | undefined): RunError {
-  const { result, nodes } = cleaned
-  const retries = repairOf(run, result, ended.reason)?.retries
-  return new RunError(
-    'Failed',
-    ended.reason === NodeReason.SetAside ? 'the run has set nodes aside' : 'the run has failed',
-    {
-      why,
-      fix: remedyOfRun(run, cleaned, ended),
-      retries,
-      skip: retries ? undefined : { nodes: nodesInTheWay(run, ended, nodes), resumes: result.resumable },
-      isUnfinished: result.resumable,
-    },
-  )
-}
-
-/** Failed nodes go last, so a night may end before their turn. It must not pass for a sound one. */
-function postponement(run: Run, cleaned: CleanedUp): RunError {
-  const halt = haltOf(run, howToGoOn(run, cleaned))
-  if (halt !== undefined) return halt.error
-  const end = run.endsWithWindow ? 'the window has closed' : 'the time of --until has passed'
-  const left = leftNodes(cleaned.account)
-  const failed = left.filter(hasGoneWrong)
-  const freezes = run.lock.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`)
-  return new RunError(failed.length > 0 ? 'Failed' : 'Postponed', `${end}, with ${plural(left.length, 'node')} to go`, {
-    why: [...describeCauses(failed.slice(0, MAX_NAMED_NODES)), ...freezes].join('; ') || undefined,
-    fix: howToGoOn(run, cleaned),
-    isUnfinished: true,
-  })
-}
-
-function errorOf(run: Run, cleaned: CleanedUp, ended: Ended | undefined): RunError | undefined {
-  const { resumable, unreleased } = cleaned.result
-  if (ended?.phase === 'Succeeded' && unreleased.length > 0) return unreleasedError(run, unreleased)
-  if (isPostponed(run, ended)) return postponement(run, cleaned)
-  if (ended?.phase === 'Succeeded' && !resumable) return leftOutError(run, cleaned.account)
-  const cause = ended && run.caller.causeOf(ended)
-  const why = cause && [cause, ...run.checks.lastLinesFor(cause)].join('. ')
-  return ended && ended.phase !== 'Cancelled'
-    ? failure(run, cleaned, ended, why)
-    : interruption(run, cleaned, ended, why)
-}
-
-function interruption(run: Run, cleaned: CleanedUp, ended: Ended | undefined, why: string | undefined): RunError {
-  const { lock } = run
-  const { resumable } = cleaned.result
-  const { cancel } = lock.requests
-  const { message, nodes = [] } = run.runner.operation?.status ?? {}
-  // The operation's own message only counts the steps of the nodes in progress.
-  const last = someOf(nodes.flatMap((node) => (node.message ? `${node.name}: ${node.message}` : []))) || message
-  const nextNight = run.request.isScheduled ? '; the next night goes on, unless `kobe node freeze` holds it' : ''
-  const { reason } = run.caller.cancel
-  if (reason instanceof RunError)
-    return new RunError('Interrupted', `the run was stopped with its round: ${reason.message}`, {
-      fix: reason.advice.fix,
-      isUnfinished: resumable,
+export async function endRun(run: Run, ended: Ended | undefined): Promise<Conclusion> {
+  const { request, cluster, runner, store, lock, endsWithWindow } = run
+  const operation = ended && detailsOf(ended, cluster.clock.now())
+  const facts = { ...request, endsWithWindow, operation, hasStopped: ended && ended.phase !== 'Succeeded' }
+  const lost = (cause = lock.trouble): Conclusion =>
+    endingOfRun({
+      ...facts,
+      error: lostError(store.record, lock.lost ? 'its lock' : 'the API server', lock.lost ?? cause),
     })
-  return new RunError(
-    'Interrupted',
-    cancel ? `the run was cancelled ${describeRequest(cancel)}` : 'the run was interrupted',
-    {
-      why: why ?? (last && `its last state was: ${withoutCodes(last)}`),
-      fix: remedyOfRun(run, cleaned, ended) + nextNight,
-      isUnfinished: resumable,
-    },
+  const conclusion = lock.isHeld ? await cleanUp(run, ended, facts).catch(ifKubeError(lost)) : lost()
+  const timeline = await runner.timeline()
+  return { ...conclusion, record: store.record, operation: runner.operation, timeline, hasEnded: ended !== undefined }
+}
+
+/** Ends a run that has no node which it can take. A night without a due node leaves no trace, because a year of them would crowd the history. */
+export async function endWithoutOperation(
+  session: Session & Pick<Run, 'runner'>,
+  record: RunRecord,
+  { plan, skipped }: Choice,
+  nodes: readonly Node[],
+): Promise<Conclusion> {
+  const { request, cluster, caller } = session
+  const now = cluster.clock.now()
+  const leftOut = plan.leftOut.map(({ node, ...why }) => ({ name: node, ...why }))
+  const account = accountOf(record, { nodes, now, leftOut, unneeded: namesOf(skipped) })
+  const ending = endingOfRun({ ...request, account, error: leftOutError({ request, account }) })
+  for (const one of cordonedNodes(nodes, record, request)) caller.say('Info', describeCordoned(one))
+  // This process has no lock, and the verdict matters more than a receipt that the next night writes again.
+  await leaveReceipts(cluster.client, planReceipts(record, account.nodes, nodes, now)).catch(
+    ifKubeError((why) => caller.say('Warning', `warning: a node may not say why it lacks the change: ${why}`)),
   )
+  await markBegun(session)
+  await markRun(session, record, account)
+  const told = leftNodes(account).length > 0 ? await keepEnding(session, record, account, ending) : ending
+  return { ...told, record, account }
 }

@@ -1,9 +1,11 @@
 /** Finds out whether a request starts a run, continues the one that the cluster has, or goes ahead of that one. */
 
+import type { Node } from '../api/builtin/node.ts'
+import { isControlNode } from '../api/node-facts.ts'
 import { withFinishedNodes } from '../core/maintain/command-stage.ts'
 import { goesAhead, isOfChange, requireOneOfBoth, requireSettled } from '../core/maintain/going-ahead.ts'
-import type { MaintainRequest } from '../core/maintain/maintain-request.ts'
-import { suspectsOfRun } from '../core/maintain/node-changes.ts'
+import { invalid, type MaintainRequest } from '../core/maintain/maintain-request.ts'
+import { nodesByName, suspectsOfRun } from '../core/maintain/node-changes.ts'
 import {
   asScheduledResume,
   isRepeatable,
@@ -70,4 +72,24 @@ export async function findRun(session: Session): Promise<Found & { readonly requ
   const warning = otherProgramWarning(request, stored)
   if (warning !== undefined) caller.say('Warning', `warning: ${warning}`)
   return { request: resumed, stored: continued }
+}
+
+/**
+ * Throws if `--skip` names anything but a worker, because a misspelt name would let the command run on the node that
+ * was meant. A schedule only warns of an unknown name, so that it goes on once somebody has deleted that Node.
+ */
+export function requireWorkersToSkip(
+  { request, caller }: Session,
+  stored: StoredRun | undefined,
+  nodes: readonly Node[],
+): void {
+  const byName = nodesByName(nodes)
+  for (const name of request.options.skip ?? []) {
+    const node = byName.get(name)
+    if (node !== undefined && isControlNode(node))
+      throw invalid(`--skip takes only workers, and ${name} is a control node`, 'choose the others with --node')
+    if (node !== undefined || stored?.record?.nodes?.includes(name)) continue
+    if (!request.isScheduled) throw invalid(`--skip ${name} names no node of this cluster`, 'correct the name')
+    caller.say('Warning', `warning: --skip ${name} names no node of this cluster`)
+  }
 }

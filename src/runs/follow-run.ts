@@ -1,6 +1,7 @@
 /** Drives a run until its operation has ended, and reacts to a cancellation and to the loss of its lock or API server. */
 
 import { formatDuration } from '../api/duration.ts'
+import type { NodeCause } from '../api/node-outcomes.ts'
 import type { NodeOperationStatus } from '../api/v1alpha1/node-operation.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { MAX_OUTAGE_MS } from '../core/maintain/run-life.ts'
@@ -9,7 +10,6 @@ import { hasEnded, reasonOf } from '../core/nodes/state/operation.ts'
 import { nodeTimeoutMs } from '../core/nodes/state/run-facts.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { type Log, silentLog } from '../kube/log.ts'
-import type { SkippedNode } from './choose-nodes.ts'
 import type { OperationRunner } from './operation-runner.ts'
 import type { RunChecks } from './run-checks.ts'
 import type { RunStore } from './run-store.ts'
@@ -20,7 +20,7 @@ export interface Run extends Session {
   readonly store: RunStore
   readonly log: Log
   readonly checks: RunChecks
-  readonly skipped: readonly SkippedNode[]
+  readonly skipped: readonly NodeCause[]
   /** The nodes that the plan has found blocked. */
   readonly blocked: readonly string[]
   readonly finishedBefore: ReadonlySet<string>

@@ -4,18 +4,20 @@ import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
 import type { Node } from '../api/builtin/node.ts'
 import { errorMessage } from '../base/error-message.ts'
-import type { Account } from '../core/maintain/account.ts'
+import { type Account, accountOf } from '../core/maintain/account.ts'
+import type { Ending } from '../core/maintain/ending.ts'
 import { withRecalledReceipts } from '../core/maintain/forgotten-receipts.ts'
 import { type History, type HistoryEntry, historyEntryOf, withEntry, withoutOldest } from '../core/maintain/history.ts'
 import { RunError } from '../core/maintain/maintain-request.ts'
 import { mayHaveForgotten } from '../core/maintain/receipts.ts'
 import { RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
-import type { Verdict } from '../core/maintain/verdict.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
+import type { RunCluster } from './caller.ts'
 import { listNodes } from './node-marks.ts'
 import { GRANT_RIGHTS } from './require-rights.ts'
+import { readRun, recordOfChange } from './run-store.ts'
 import type { Session } from './session.ts'
 
 /** @internal */
@@ -120,15 +122,23 @@ export async function keepHistory(
   }
 }
 
-/** Adds the run to the history, and returns the verdict to send. Nobody reads a schedule's terminal, so the verdict has the warning too. */
-export async function keepVerdict(
-  session: Session,
-  record: RunRecord,
-  account: Account,
-  verdict: Verdict,
-): Promise<Verdict> {
-  const problem = await keepHistory(session, record, account, verdict.event)
-  return problem === undefined
-    ? verdict
-    : { ...verdict, message: `${verdict.message}. The history lacks this run: ${problem}` }
+/** Adds the run to the history, and returns the ending to publish. Nobody reads a schedule's terminal, so its message has the warning too. */
+export async function keepEnding(session: Session, record: RunRecord, account: Account, end: Ending): Promise<Ending> {
+  const problem = await keepHistory(session, record, account, end.verdict)
+  return problem === undefined ? end : { ...end, message: `${end.message}. The history lacks this run: ${problem}` }
+}
+
+/** Lists the nodes, and takes the account of the change's unfinished run, if it has one. That may be waiting for another. */
+export async function readChange(
+  { client, clock }: Pick<RunCluster, 'client' | 'clock'>,
+  change: string,
+  isWorking: () => boolean | Promise<boolean>,
+  warn?: (text: string) => void,
+): Promise<{ nodes: Node[]; now: number; record: RunRecord | undefined; account: Account | undefined }> {
+  const nodes = await listNodesFor(client, change, warn)
+  const stored = await readRun(client, nodes)
+  const record = recordOfChange(stored, change)
+  const isAlive = record !== undefined && record === stored?.record && (await isWorking())
+  const now = clock.now()
+  return { nodes, now, record, account: record && accountOf(record, { nodes, now, isAlive }) }
 }

@@ -7,6 +7,7 @@ import { NODES, type Node } from '../api/builtin/node.ts'
 import { PODS, type TrimmedPod } from '../api/builtin/pod.ts'
 import { RESOURCE_SLICES } from '../api/builtin/resource-slice.ts'
 import { parseDuration } from '../api/duration.ts'
+import type { NodeCause } from '../api/node-outcomes.ts'
 import { formatTimestamp } from '../api/timestamp.ts'
 import { Annotation } from '../api/v1alpha1/labels.ts'
 import { idleFacts } from '../controllers/cluster/members.ts'
@@ -184,19 +185,13 @@ export async function suspectNodes(
     await patch(client, node, changeOf(RUN_MARKS, cordonAsSuspect(known, idleFacts(node)), now))
 }
 
-export interface UnreleasedNode {
-  readonly node: string
-  /** Why the API server refused the write that releases the node. */
-  readonly why: string
-}
-
 /**
  * Removes the run's cordons, taints and annotations with one write for each node, so that a crash leaves no node half
  * released. Returns the nodes whose write the API server refused.
  * @throws KubeError if a write fails for another reason
  */
-export async function releaseNodes(client: KubeClient, nodes: readonly Node[], end: RunEnd): Promise<UnreleasedNode[]> {
-  const refused: UnreleasedNode[] = []
+export async function releaseNodes(client: KubeClient, nodes: readonly Node[], end: RunEnd): Promise<NodeCause[]> {
+  const refused: NodeCause[] = []
   const isAlone = !isOperatorAtWork(nodes, end.now)
   for (const node of nodes) {
     const writes = planRunEnd({ node, facts: idleFacts(node), isOwner: markedUntil(node, 'run') > 0, isAlone }, end)

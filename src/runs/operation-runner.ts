@@ -12,7 +12,7 @@ import { createOperationController } from '../controllers/node-operation/control
 import { renderCheck } from '../core/maintain/checks.ts'
 import { withFinishedNodes } from '../core/maintain/command-stage.ts'
 import { needsCopy, withStatuses } from '../core/maintain/copy-statuses.ts'
-import { hasRebooted, isSubjectOf } from '../core/maintain/node-changes.ts'
+import { hasRebooted } from '../core/maintain/node-changes.ts'
 import { withAcknowledged } from '../core/maintain/parts.ts'
 import { isSkipped, type RunRecord, verbOf } from '../core/maintain/record.ts'
 import type { RunRequests } from '../core/maintain/requests.ts'
@@ -147,13 +147,6 @@ export class OperationRunner {
   /** Whether the operation has ended and has released its nodes. */
   get isOver(): boolean {
     return this.operation !== undefined && hasEnded(this.operation) && lockOf(this.cluster) === undefined
-  }
-
-  /** Whether the Node for which the command has run still exists. */
-  hasNode(name: string): boolean {
-    const node = this.#session?.nodes.get(undefined, name)
-    const command = this.#options.store.record.commands.get(name)
-    return node !== undefined && command !== undefined && isSubjectOf(command, node)
   }
 
   hasRebooted(name: string): boolean {

@@ -9,7 +9,7 @@ import type { Right } from '../core/doctor/rights.ts'
 import { RunError, refusal } from '../core/maintain/maintain-request.ts'
 import type { RunPart } from '../core/maintain/record.ts'
 import { describeRight, roomRights } from '../core/maintain/rights.ts'
-import { isKubeError } from '../kube/errors.ts'
+import { ifKubeError } from '../kube/errors.ts'
 import { deniedRights } from '../operator/doctor/examination.ts'
 import type { RunCluster } from './caller.ts'
 import type { Session } from './session.ts'
@@ -40,11 +40,8 @@ export async function askUser(
   signal: AbortSignal,
 ): Promise<string> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
-  const answer = await client
-    .raw('POST', `/apis/${review.apiVersion}/selfsubjectreviews`, review, { signal })
-    .catch((error: unknown) => {
-      if (!isKubeError(error)) throw error
-    })
+  const path = `/apis/${review.apiVersion}/selfsubjectreviews`
+  const answer = await client.raw('POST', path, review, { signal }).catch(ifKubeError())
   const user = (answer as { status?: { userInfo?: { username?: string } } } | undefined)?.status?.userInfo?.username
   return user ?? `the user of context ${context}`
 }

@@ -6,40 +6,29 @@
 import { randomUUID } from 'node:crypto'
 import { formatTimestamp } from '../api/timestamp.ts'
 import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
+import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { NOTIFICATION_EVENTS, type Receiver } from '../api/v1alpha1/notifications.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
-import { type Endpoint, type SendDeps, sendNotification } from '../controllers/notifications/send.ts'
+import { type SendDeps, sendNotification } from '../controllers/notifications/send.ts'
+import type { Ending } from '../core/maintain/ending.ts'
+import type { MaintainRequest } from '../core/maintain/maintain-request.ts'
+import { RUN_OBJECT } from '../core/maintain/record.ts'
 import { HELD_BY_ROUND } from '../core/maintain/requests.ts'
 import type { ClusterRef } from '../core/notifications/payloads.ts'
 import { type Attempt, type Outbox, planOutbox, type Send } from '../core/notifications/plan-outbox.ts'
-import type { Notification, OperationRef } from '../core/notifications/transitions.ts'
+import { type Notification, type OperationRef, reportOf } from '../core/notifications/transitions.ts'
 import { environmentProxy } from '../net/request.ts'
+import type { Caller, FailedReceiver, RunReceiver } from './caller.ts'
 
-export interface RunReceiver extends Receiver {
-  readonly endpoint: Endpoint
-  /** A heartbeat is a webhook that gets only `Succeeded` and `Unfinished`, also from a run that had nothing to do. */
-  readonly isHeartbeat?: boolean
-}
-
-export interface FailedReceiver {
-  readonly receiver: string
-  readonly why: string
-}
-
-interface NotifierOptions extends Pick<SendDeps, 'clock' | 'request'> {
-  readonly receivers: readonly RunReceiver[]
-  readonly cluster: ClusterRef
+interface NotifierOptions extends Pick<SendDeps, 'clock'>, Pick<Caller, 'receivers'> {
+  readonly request: MaintainRequest
+  readonly caller: Pick<Caller, 'say' | 'kill' | 'virtual'>
+  readonly cluster: Omit<ClusterRef, 'namespace'>
   /** What the messages call the operation. */
   readonly type: string
-  /** Why the user has started the run. */
-  readonly reason: string | undefined
-  readonly change: string | undefined
   /** The command line that lifts a freeze of the run. */
-  readonly unfreeze: string
+  readonly unfreeze?: string
 }
-
-/** The events with which a run ends. They replace the last event of its operation. */
-export type LastEvent = Omit<Notification, 'id' | 'time' | 'operation'>
 
 /** How long the end of a run waits for a receiver that fails. */
 const MAX_RETRY_MS = 60_000
@@ -82,45 +71,52 @@ export class RunNotifier {
   }
 
   /**
-   * Sends the last events, and returns the receivers that have missed any. A run that had nothing to do `isIdle`. It only
-   * calls heartbeats and ends alerts, because a message on each such night would drown the others.
+   * Sends the ending in place of the operation's last event, and returns the receivers that have missed any event. A run that had
+   * nothing to do `isIdle`. It only calls heartbeats and ends alerts, because a message on each such night would drown the others.
    */
   async finish(
-    last: readonly LastEvent[],
-    { run, isIdle, signal }: { run: string; isIdle: boolean; signal: AbortSignal },
+    { verdict, reason, message, remedy, urgent, keepsAlert }: Ending,
+    { run, isIdle, endsBlock }: { run: string; isIdle?: boolean; endsBlock?: boolean },
   ): Promise<FailedReceiver[]> {
     const { clock } = this.#options
-    const deadline = clock.now() + MAX_RETRY_MS
     const operation = this.#withPurpose({ name: run, uid: this.#operation?.metadata.uid ?? randomUUID() })
+    const { gaps } = reportOf('', clock.now(), this.#operation?.status)
+    const event = verdict === 'Aborted' ? 'Cancelled' : verdict
+    const unblocked = { event: 'Unblocked', reason: NodeReason.Healthy, message: 'its work goes on' } as const
+    const last = [...(endsBlock ? [unblocked] : []), { event, reason, message, remedy, urgent, gaps } as const]
     if (isIdle)
       this.#receivers = this.#receivers.map((one) =>
         one.isHeartbeat || one.type === 'pagerDuty' ? one : { ...one, events: ['Unblocked'] },
       )
     this.#outbox = { ...this.#outbox, pending: this.#outbox.pending.map((one) => ({ ...one, failures: 0, dueAt: 0 })) }
-    const time = formatTimestamp(clock.now())
-    this.#advance(last.map((one) => ({ ...one, id: `${operation.uid}-${one.event}`, time, operation })))
-    for (;;) {
+    const own = { time: formatTimestamp(clock.now()), operation, keepsAlert }
+    this.#advance(
+      last.map((one) => omitUndefined<Notification>({ ...one, ...own, id: `${operation.uid}-${one.event}` })),
+    )
+    return await this.#drain()
+  }
+
+  async #drain(): Promise<FailedReceiver[]> {
+    const { clock, caller } = this.#options
+    for (const deadline = clock.now() + MAX_RETRY_MS; ;) {
       while (this.#sending.size > 0) await Promise.all(this.#sending)
       const dueAt = Math.min(...this.#outbox.pending.flatMap((one) => (one.lastError ? one.dueAt : [])))
-      if (dueAt > deadline || signal.aborted) break
-      await clock.after(dueAt - clock.now(), signal)
+      if (dueAt > deadline || caller.kill.aborted) break
+      await clock.after(dueAt - clock.now(), caller.kill)
       this.#advance()
     }
-    const stuck = this.#outbox.pending.flatMap(({ receiver, lastError }) =>
-      lastError ? [[receiver, lastError] as const] : [],
-    )
-    return [...new Map([...this.#failures, ...stuck])].map(([receiver, why]) => ({ receiver, why }))
+    const failures = new Map(this.#failures)
+    for (const { receiver, lastError } of this.#outbox.pending) if (lastError) failures.set(receiver, lastError)
+    for (const [name, why] of failures) caller.say('Warning', `warning: ${name} has missed notifications: ${why}`)
+    return [...failures].map(([receiver, why]) => ({ receiver, why }))
   }
 
   #deliver({ receiver, notification }: Send): void {
-    const { cluster, clock, request } = this.#options
+    const { clock, caller } = this.#options
+    const cluster = { namespace: RUN_OBJECT.namespace, ...this.#options.cluster }
     const { id } = notification
-    const deps = {
-      clock,
-      request,
-      proxyFor: environmentProxy,
-      endpointOf: async () => (receiver as RunReceiver).endpoint,
-    }
+    const endpointOf = async () => (receiver as RunReceiver).endpoint
+    const deps = { clock, request: caller.virtual?.request, proxyFor: environmentProxy, endpointOf }
     this.#attempts.set(receiver.name, { id })
     const sending = sendNotification(deps, cluster, { receiver, notification }, new AbortController().signal).then(
       (result) => {
@@ -134,8 +130,8 @@ export class RunNotifier {
   }
 
   #withPurpose({ name, uid }: Pick<OperationRef, 'name' | 'uid'>): OperationRef {
-    const { type, reason, change } = this.#options
-    return omitUndefined({ name, uid, type, reason, change })
+    const { type, request } = this.#options
+    return omitUndefined({ name, uid, type, reason: request.options.reason, change: request.options.change })
   }
 
   /** The operator's remedies name commands that need a Kobe server, and the operation's end is not the run's. */

@@ -6,7 +6,7 @@ import type { Node } from '../api/builtin/node.ts'
 import { createKeyedQueue } from '../base/keyed-queue.ts'
 import { parseJson } from '../base/parse-json.ts'
 import type { FoundRun } from '../core/maintain/prepare.ts'
-import { type CommandRecord, RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
+import { type CommandRecord, changeOf, isSameChange, RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
 import { fromStored, rememberedEntry, type StoredRecord, toStored } from '../core/maintain/stored-record.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { deleteExact } from '../kube/delete-exact.ts'
@@ -79,6 +79,9 @@ export async function readRun(client: KubeClient, listed?: readonly Node[]): Pro
   const nodes = listed ?? (waiting || recordIn(data)?.onNodes ? await listNodes(client) : [])
   return { ...runIn(object, data, nodes), waiting: waiting && { ...runIn(object, waiting, nodes), isWaiting: true } }
 }
+
+export const recordOfChange = (stored: StoredRun | undefined, change: string): RunRecord | undefined =>
+  [stored?.record, stored?.waiting?.record].find((one) => one && isSameChange(changeOf(one.options), change))
 
 /**
  * Removes the record of a run, whose `id` is undefined if it cannot be read. A run that has waited for it takes its

@@ -9,78 +9,59 @@ import type { Node } from '../api/builtin/node.ts'
 import { parseDuration } from '../api/duration.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../base/error-message.ts'
+import { withChangedRetried } from '../core/maintain/changed-command.ts'
 import { joinDigest } from '../core/maintain/command-digest.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/complete-plan.ts'
 import { refuseEarlierSuspects } from '../core/maintain/earlier-suspects.ts'
+import { endingOf } from '../core/maintain/ending.ts'
 import { aheadOf, changeOfRequest } from '../core/maintain/going-ahead.ts'
 import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/next-night.ts'
 import { withPart } from '../core/maintain/parts.ts'
-import type { Circumstances } from '../core/maintain/prepare.ts'
-import { newIdentity, newRecord, recordToResume } from '../core/maintain/prepare.ts'
-import type { RunRecord } from '../core/maintain/record.ts'
-import { isFinished, roomOf } from '../core/maintain/record.ts'
-import { withChangedRetried } from '../core/maintain/repair.ts'
+import { type Circumstances, newIdentity, newRecord, recordToResume } from '../core/maintain/prepare.ts'
+import { isFinished, type RunRecord, roomOf } from '../core/maintain/record.ts'
 import { RUN_RIGHTS } from '../core/maintain/rights.ts'
 import { untouchableNodes, valuesOf } from '../core/maintain/targets.ts'
-import type { Verdict } from '../core/maintain/verdict.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import { isLoginError, LOG_IN } from '../kube/client/connection.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { randomHex } from '../operator/random-hex.ts'
-import { type Abort, abortRun } from './abort.ts'
+import { abortRun } from './abort.ts'
 import { askOnlyIf, requirePlaysFor } from './ask-nodes.ts'
-import type { Caller, Ending, RunCluster } from './caller.ts'
+import type { Caller, Outcome, RunCluster } from './caller.ts'
 import { type Choice, chooseNodes } from './choose-nodes.ts'
 import { claim, requireAccepted } from './claim.ts'
-import { endRefused, endWithoutOperation } from './end-early.ts'
-import { endRun } from './end-run.ts'
-import { findRun } from './find-run.ts'
-import type { Run } from './follow-run.ts'
-import { followRun, troubleLog } from './follow-run.ts'
+import { endRun, endWithoutOperation } from './end-run.ts'
+import { findRun, requireWorkersToSkip } from './find-run.ts'
+import { followRun, type Run, troubleLog } from './follow-run.ts'
 import { listNodesFor } from './history-store.ts'
-import { requireWorkersToSkip } from './left-out.ts'
 import { hasTraces, withRecordedDevices } from './node-marks.ts'
-import { createNotifier, notifyOfEnd } from './notify.ts'
 import { OperationRunner } from './operation-runner.ts'
+import { endRefused, notifierOf, publish } from './publish.ts'
 import { GRANT_RIGHTS, newPart, requirePlaceholders, requireRights } from './require-rights.ts'
 import { refuseRejected } from './rounds/mark-store.ts'
 import { RunChecks } from './run-checks.ts'
 import { RunLock } from './run-lock.ts'
-import type { FailedReceiver } from './run-notifier.ts'
 import { type Found, RunStore } from './run-store.ts'
 import { endOfWork, haltOf, roundStartOf, type Session } from './session.ts'
-
-/** What has become of a request. It has neither `abort` nor `ending` if no node was touched. */
-export interface Outcome {
-  readonly abort?: Abort
-  readonly ending?: Ending
-  /** The receivers that have missed an event. */
-  readonly undelivered?: readonly FailedReceiver[]
-  /** Set if a dry run has found that the run would be refused. */
-  readonly refusesPlan?: boolean
-  readonly error?: RunError | undefined
-  /** It is absent after a dry run, an abort and a refusal. */
-  readonly verdict?: Verdict
-}
 
 /** @throws KubeError if a request fails before the run has begun, and whatever a callback throws. */
 export async function performRun(request: MaintainRequest, cluster: RunCluster, caller: Caller): Promise<Outcome> {
   const lock = new RunLock(cluster.client, caller.identity, cluster.clock)
   // A cancellation closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   const closer = addAbortListener(caller.cancel, () => lock.wasAcquired || cluster.client.close())
-  const session = { request, cluster, caller, lock, notifier: await createNotifier(request, cluster, caller) }
+  const session = { request, cluster, caller, lock, notifier: await notifierOf(request, cluster, caller) }
   try {
     await requireRights(session, RUN_RIGHTS)
     const end = endOfWork(session)
     const { request: resolved, ...found } = await findRun(session)
-    if (request.mode === 'abort') return { abort: await abortRun(session, found.stored) }
+    if (request.mode === 'abort') return await abortRun(session, found.stored)
     return await planAndRun({ ...session, ...end, request: withChangedRetried(resolved, found.stored?.record) }, found)
   } catch (error) {
     if (!lock.wasAcquired) caller.cancel.throwIfAborted()
     const refused = refusalOf(cluster, error)
-    if (refused) await endRefused(session, refused)
-    if (error instanceof RunError) return { error }
+    if (refused) await publish(session, await endRefused(session, refused))
+    if (error instanceof RunError) return endingOf({ ...request, error })
     throw error
   } finally {
     closer[Symbol.dispose]()
@@ -179,22 +160,11 @@ async function planAndRun(session: Session, found: Found): Promise<Outcome> {
     requireAccepted(plan)
     store.record = withBlockedNodes(withPart(store.record, await newPart(session)), plan)
     if (hasNothingToStart(request, plan))
-      return await endWithoutOperation({ ...session, runner }, store.record, chosen, nodes)
+      return await publish(session, await endWithoutOperation({ ...session, runner }, store.record, chosen, nodes))
     await claim({ ...session, ...found, store, checks, runner }, plan, nodes)
     const finishedBefore = new Set(store.record.nodes?.filter((name) => isFinished(store.record.commands.get(name))))
-    const run = {
-      ...session,
-      runner,
-      store,
-      log,
-      skipped,
-      checks,
-      blocked: blockedNodes(plan),
-      finishedBefore,
-    }
-    const ending = await endRun(run, await followRun(run, plan))
-    caller.keepReport(ending)
-    return { ending, ...(await notifyOfEnd(run, ending)) }
+    const run = { ...session, runner, store, log, skipped, checks, blocked: blockedNodes(plan), finishedBefore }
+    return await publish(session, await endRun(run, await followRun(run, plan)))
   } finally {
     await runner.close()
     await checks.ended()

@@ -1,8 +1,5 @@
 /** The state and helpers that starting, resuming and aborting a run of `kobe node maintain` or `retire` share. */
 
-import { remedyFor } from '../api/causes.ts'
-import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../base/some-of.ts'
 import { editedError, type Halt, type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { describeRequest, type RunRequests } from '../core/maintain/requests.ts'
 import { asSnapshot } from '../core/maintain/rounds/round.ts'
@@ -10,7 +7,6 @@ import { describeOpening, SEARCH_MS } from '../core/nodes/schedule/windows.ts'
 import { occurrences, union } from '../core/weekly/occurrences.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { Caller, RunCluster } from './caller.ts'
-import type { UnreleasedNode } from './node-marks.ts'
 import type { RunLock } from './run-lock.ts'
 import type { RunNotifier } from './run-notifier.ts'
 
@@ -42,7 +38,7 @@ export function endOfWork({
     return next.end <= (until ?? next.end) ? { until: next.end, endsWithWindow: true } : { until }
   const why = next && `the next one opens at ${describeOpening({ windows }, next.start)}`
   if (!isDryRun)
-    throw new RunError('Postponed', 'no window is open', {
+    throw new RunError('OutsideWindow', 'no window is open', {
       why,
       fix: 'start the run inside --window; nothing was changed',
     })
@@ -95,17 +91,6 @@ export async function withRetries<T>({ lock, cluster }: Session, act: () => Prom
     }
   }
 }
-
-export const unreleasedError = ({ request }: Session, nodes: readonly UnreleasedNode[]): RunError =>
-  new RunError(
-    'Failed',
-    `the cluster does not let Kobe remove its marks from ${someOf(nodes.map(({ node }) => node))}`,
-    {
-      why: nodes[0]?.why,
-      isUnfinished: true,
-      fix: `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`kobe node ${request.verb} ${request.verb === 'retire' && request.mode !== 'abort' ? '--resume' : '--abort'}\``,
-    },
-  )
 
 export function haltOf({ caller }: Pick<Session, 'caller'>, fix?: string): Halt | undefined {
   const script = caller.editedScript?.()

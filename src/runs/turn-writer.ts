@@ -7,6 +7,7 @@ import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import type { ClusterSession } from '../controllers/cluster/sessions.ts'
 import { isRefusal } from '../controllers/cluster/write-node.ts'
 import { recordAtNode } from '../controllers/node-operation/node-events.ts'
+import { endedTurns } from '../core/maintain/account.ts'
 import { type LastTurn, planLastTurns } from '../core/maintain/last-turn.ts'
 import { receiptsAfter } from '../core/maintain/receipts.ts'
 import type { CommandRecord, RunRecord } from '../core/maintain/record.ts'
@@ -46,15 +47,22 @@ export class TurnWriter {
 
   /** @throws KubeError if a write fails, unless the cluster refuses it */
   async write(session: ClusterSession, operation: NodeOperation, isOver: boolean): Promise<void> {
-    const turns = { starts: this.#starts, written: this.#written, isOver, now: this.#clock.now() }
-    for (const [node, turn] of planLastTurns(this.#store.record, session.nodes.list(), turns)) {
+    const { record } = this.#store
+    const observed = { nodes: session.nodes.list(), now: this.#clock.now() }
+    const turns = {
+      ...observed,
+      starts: this.#starts,
+      written: this.#written,
+      ended: endedTurns(record, observed, isOver),
+    }
+    for (const [node, turn] of planLastTurns(record, observed.nodes, turns)) {
       const { name } = node.metadata
       if ((await annotate(session, node, turn, this.#store.record)) && turn.command)
         this.#store.remembered.set(name, turn.command)
       else this.#store.remembered.delete(name)
       this.#written.set(name, turn)
       if (turn.outcome !== 'Suspect') continue
-      const message = `${name} is suspect, and should stay cordoned until it is repaired: ${turn.cause ?? 'its command has probably broken it'}`
+      const message = `${name} is suspect, and should stay cordoned until it is repaired: ${turn.cause}`
       recordAtNode({ operation, session, isRun: true }, name, note(NodeReason.NodeSuspect, message, 'Warning'))
     }
   }

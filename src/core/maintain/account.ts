@@ -19,6 +19,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { nodeSaysDoNotDisrupt } from '../drain/do-not-disrupt.ts'
+import { blamedNodes } from '../nodes/state/suspect.ts'
 import { describeControlNodes, lackingControlNodes } from './change-standing.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
 import { describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
@@ -80,14 +81,16 @@ function factsOf(record: RunRecord, { nodes, isAlive = false, leftOut }: Observe
   // A retirement repairs no node. If it has succeeded, a suspect node is from an earlier run.
   const isRetirementDone = options.retirement !== undefined && operation?.phase === 'Succeeded'
   const changes = nodeChanges(record, nodes)
+  const blamed = cluster?.operation ? blamedNodes(cluster.operation) : []
   return {
     record,
     changes,
+    blamed: [...blamed, ...(operation?.result?.suspects ?? [])].filter((name) => record.commands.has(name)),
     byName: nodesByName(nodes),
     vanished: new Set(
       changes.vanished.filter((name) => !(options.retirement && isFinished(record.commands.get(name)))),
     ),
-    suspects: new Set(isRetirementDone ? [] : suspectsOf(record, nodes)),
+    suspects: new Set(isRetirementDone ? [] : [...suspectsOf(record, nodes), ...blamed]),
     failed: new Map(failedTurns(record).map(({ node, why }) => [node, why])),
     leftOut: new Map((leftOut ?? operation?.result?.leftOut ?? []).map((one) => [one.name, one])),
     inProgress: new Set(isAlive ? cluster?.operation?.batch?.nodes.map(({ name }) => name) : []),
@@ -150,15 +153,36 @@ function ofExcluded({ record, leftOut, byName }: Facts, name: string): Finding |
   return isAnnotated && !record.commands.has(name) ? { outcome: 'Skipped', why: `it ${IS_ANNOTATED}` } : undefined
 }
 
+function ofTurn(facts: Facts, name: string): Finding {
+  const { record, suspects, failed } = facts
+  const command = record.commands.get(name)
+  const cause = record.cluster?.operation?.suspicion?.cause ?? failed.get(name)
+  if (suspects.has(name)) return left('Suspect', cause ?? 'its command has probably broken it')
+  if (command === undefined) return ofUntouched(facts, name)
+  return (isFinished(command) ? ofFinished : ofUnfinished)(facts, name, command)
+}
+
 function findingOf(facts: Facts, name: string): Finding {
   const command = facts.record.commands.get(name)
   if (facts.vanished.has(name)) return { outcome: 'Vanished' }
   const excluded = ofExcluded(facts, name)
   if (excluded !== undefined) return excluded
   if (facts.inProgress.has(name) && !isFinished(command) && !facts.failed.has(name)) return left('InProgress')
-  if (facts.suspects.has(name)) return left('Suspect', facts.failed.get(name) ?? 'its command has probably broken it')
-  if (command === undefined) return ofUntouched(facts, name)
-  return (isFinished(command) ? ofFinished : ofUnfinished)(facts, name, command)
+  return ofTurn(facts, name)
+}
+
+/**
+ * Returns the findings about the nodes whose turn has ended, even if the user has excluded them since. Once the process `isOver`,
+ * so is every turn that it has begun. A node that is still being tested as suspect has no finding yet.
+ */
+export function endedTurns(record: RunRecord, observed: Observed, isOver: boolean): NodeAccount[] {
+  const { commands, cluster: { operation: lock } = {} } = record
+  const facts = factsOf(record, observed)
+  const begun = [...commands].flatMap(([name, command]) => (isOver || isFinished(command) ? name : []))
+  const failed = [...(lock?.failures ?? []).map(({ name }) => name), ...(isOver ? facts.failed.keys() : [])]
+  return [...new Set([...begun, ...failed, ...facts.blamed])]
+    .map((node) => ({ node, ...ofTurn(facts, node) }))
+    .filter(({ node, outcome }) => outcome !== 'Suspect' || facts.blamed.includes(node))
 }
 
 /** Returns the nodes that a run which began now would choose by their receipts. Otherwise nobody would hear of them while this run is stuck. */

@@ -6,10 +6,10 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import { compareNaturally } from '../../base/compare-naturally.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Account, doneNodes } from './account.ts'
+import type { Verdict } from './ending.ts'
 import { receiptsOf } from './receipts.ts'
 import { changeOf, isProven, type RunRecord, verbOf } from './record.ts'
 import type { DecisionEntry } from './rounds/decisions.ts'
-import type { Verdict } from './verdict.ts'
 
 export interface HistoryEntry {
   readonly run: string
@@ -25,7 +25,7 @@ export interface HistoryEntry {
   /** When the run's last part ended. A run that is resumed replaces its entry. */
   readonly endedAt: string
   /** `Killed` means that its process ended without a result. */
-  readonly verdict: Verdict['event'] | 'Aborted' | 'Killed'
+  readonly verdict: Verdict | 'Killed'
   /** `Proven` if a moved pod has passed its soak since each part of the run changed its first node. It is absent if no command has succeeded. */
   readonly proof?: 'Proven' | 'NotProven'
   /** The names of the user's checks that a successful operation had to pass. */

@@ -1,18 +1,15 @@
 /** Reads and plans the annotation in which a node remembers its last turn in `kobe node maintain`. */
 
 import type { Node } from '../../api/builtin/node.ts'
-import { NODE_OUTCOMES, type NodeOutcome } from '../../api/node-outcomes.ts'
+import { NODE_OUTCOMES, type NodeAccount, type NodeOutcome } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { parseJson } from '../../base/parse-json.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { blamedNodes } from '../nodes/state/suspect.ts'
 import { sameStatus } from '../status-equality.ts'
-import { describeOutcome } from './command-stage.ts'
-import { failedTurns, failuresOf } from './failures.ts'
-import { isNamesake, isSuspectOfRun } from './node-changes.ts'
+import { isNamesake, isSuspectOfRun, nodesByName } from './node-changes.ts'
 import { type CommandRecord, changeOf, isFinished, type RunRecord, wayOfRun } from './record.ts'
 import { isAhead } from './stored-times.ts'
 
@@ -89,29 +86,11 @@ export function usualTurn(nodes: readonly Node[]): { readonly run: string; reado
   return run === undefined ? undefined : { run, ms: (times[Math.floor(times.length / 2)] ?? 0) * 1000 }
 }
 
-type Ending = Pick<LastTurn, 'outcome' | 'cause' | 'command'>
+type TurnResult = Pick<LastTurn, 'outcome' | 'cause' | 'command'>
 
-/** Returns the nodes whose turn has failed. Once this process ends, so does the turn of every unfinished command. */
-function failedNodes(record: RunRecord, isOver: boolean): { node: string; why: string }[] {
-  const judged = (record.cluster?.operation?.failures ?? []).map(({ name, message }) => ({ node: name, why: message }))
-  const commanded = [...record.commands].map(([node, command]) => ({ node, why: describeOutcome(command) }))
-  const setAside = failuresOf(record).flatMap(([node, { why, hasBegun }]) => (hasBegun ? { node, why } : []))
-  const all = isOver ? [...commanded, ...setAside, ...judged, ...failedTurns(record)] : judged
-  return all.filter(({ node }) => !isFinished(record.commands.get(node)))
-}
-
-/** Returns how the turns of the run have ended, by node name. */
-function endingsOf(record: RunRecord, isOver: boolean): Map<string, Ending> {
-  const { commands, cluster: { operation: lock } = {}, operation } = record
-  const endings = new Map<string, Ending>()
-  for (const [name, command] of commands) if (isFinished(command)) endings.set(name, { outcome: 'Succeeded', command })
-  for (const { node, why } of failedNodes(record, isOver)) endings.set(node, { outcome: 'Failed', cause: why })
-  const suspects = [...(lock ? blamedNodes(lock) : []), ...(operation?.result?.suspects ?? [])]
-  for (const name of suspects.filter((one) => commands.has(one))) {
-    const cause = lock?.suspicion?.cause ?? failedTurns(record).find(({ node }) => node === name)?.why
-    endings.set(name, omitUndefined<Ending>({ ...endings.get(name), outcome: 'Suspect', cause }))
-  }
-  return endings
+function resultOf(command: CommandRecord | undefined, { outcome, why }: Omit<NodeAccount, 'node'>): TurnResult {
+  if (command !== undefined && outcome !== 'Suspect') return { outcome: 'Succeeded', command }
+  return omitUndefined<TurnResult>({ outcome: outcome === 'Suspect' ? outcome : 'Failed', cause: why, command })
 }
 
 export interface Turns {
@@ -119,14 +98,14 @@ export interface Turns {
   readonly starts: ReadonlyMap<string, number>
   /** The annotations that this process has written. They may be newer than the nodes. */
   readonly written: ReadonlyMap<string, LastTurn>
-  readonly isOver: boolean
+  readonly ended: readonly NodeAccount[]
   readonly now: number
 }
 
 function nextTurn(
   record: RunRecord,
   before: LastTurn | undefined,
-  ending: Ending,
+  ending: TurnResult,
   span: { from: number; to: number },
 ): LastTurn {
   const time = formatTimestamp(span.to)
@@ -159,7 +138,7 @@ const hasEndedSince = (turn: LastTurn | undefined, { startedAt }: CommandRecord,
 function planTurn(
   record: RunRecord,
   node: Node,
-  ending: Ending,
+  ending: TurnResult,
   { starts, written, now }: Turns,
 ): LastTurn | undefined {
   const { name } = node.metadata
@@ -174,15 +153,15 @@ function planTurn(
   return nextTurn(record, before, ending, earlierSpan(record, before, command))
 }
 
-/** Returns the annotations to write, for the nodes whose turn has ended otherwise than they remember. */
+/** Returns the annotations to write, for the nodes whose turn has `ended` otherwise than they remember. */
 export function planLastTurns(record: RunRecord, nodes: readonly Node[], turns: Turns): [Node, LastTurn][] {
-  if (wayOfRun(record.options) !== 'Maintain') return []
-  const endings = endingsOf(record, turns.isOver)
-  return nodes.flatMap((node): [Node, LastTurn][] => {
-    const ending = isNamesake(record, node) ? undefined : endings.get(node.metadata.name)
+  const byName = nodesByName(wayOfRun(record.options) === 'Maintain' ? nodes : [])
+  return turns.ended.flatMap(({ node: name, ...finding }): [Node, LastTurn][] => {
+    const node = byName.get(name)
+    const result = resultOf([record.commands.get(name)].find(isFinished), finding)
     // A resume that skips a suspect node, or still tests it, must not turn that verdict back into a success.
-    const isInDoubt = ending?.outcome === 'Succeeded' && isSuspectOfRun(node)
-    const turn = ending && !isInDoubt && planTurn(record, node, ending, turns)
+    if (!node || isNamesake(record, node) || (result.outcome === 'Succeeded' && isSuspectOfRun(node))) return []
+    const turn = planTurn(record, node, result, turns)
     return turn ? [[node, turn]] : []
   })
 }

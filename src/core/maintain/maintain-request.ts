@@ -70,10 +70,12 @@ interface Advice {
   readonly retries?: readonly string[] | undefined
 }
 
+type Refusal = 'Invalid' | 'Denied' | 'OutsideWindow' | 'Refused'
+
 export class RunError extends Error {
   override readonly name = 'RunError'
-  /** The first three have changed nothing. `Postponed` has run out of time, and `Lost` has lost its lock or its API server. */
-  readonly kind: 'Invalid' | 'Denied' | 'Refused' | 'Postponed' | 'Lost' | 'Failed' | 'Interrupted'
+  /** A refusal has changed nothing. `Postponed` has run out of time, and `Lost` has lost its lock or its API server. */
+  readonly kind: Refusal | 'Postponed' | 'Expired' | 'Lost' | 'Failed' | 'Interrupted'
   readonly advice: Advice
 
   constructor(kind: RunError['kind'], message: string, advice: Advice) {
@@ -86,6 +88,9 @@ export class RunError extends Error {
 export const refusal = (message: string, why: string | undefined, fix: string, skip?: Advice['skip']): RunError =>
   new RunError('Refused', message, { why, fix, skip })
 
+export const unfinished = (kind: RunError['kind'], message: string, why: string | undefined, fix: string): RunError =>
+  new RunError(kind, message, { why, fix, isUnfinished: true })
+
 export const quotingRefusal = (message: string, why: string, fix: string, skip?: Advice['skip']): RunError =>
   new RunError('Refused', message, { why, fix, skip, quotesOutput: true })
 
@@ -96,10 +101,11 @@ export interface Halt {
 }
 
 export const editedError = (script: string, fix = 'repeat your command line'): RunError =>
-  new RunError('Failed', `${script} has changed, so no further node was begun`, {
-    why: 'the nodes before it have not tested the script as it is now',
+  unfinished(
+    'Failed',
+    `${script} has changed, so no further node was begun`,
+    'the nodes before it have not tested the script as it is now',
     fix,
-    isUnfinished: true,
-  })
+  )
 
 export const invalid = (message: string, fix: string): RunError => new RunError('Invalid', message, { fix })

@@ -11,13 +11,14 @@ import {
   appliedCommands,
   nodesWithOtherCommand,
   refuseCorrectedChange,
+  repairOfNodes,
   withChangedCommand,
   withDigest,
 } from './changed-command.ts'
 import { commandsThatMayRun, describeOutcome, withFinishedNodes } from './command-stage.ts'
 import { acceptedSuspects } from './earlier-suspects.ts'
 import { isOfChange } from './going-ahead.ts'
-import { invalid, type MaintainRequest, RunError, refusal } from './maintain-request.ts'
+import { invalid, type MaintainRequest, refusal, unfinished } from './maintain-request.ts'
 import { doubtedNodes, isSubjectOf, isSuspectOfRun } from './node-changes.ts'
 import {
   type CommandRecord,
@@ -31,7 +32,6 @@ import {
   unfinishedCommands,
   verbOf,
 } from './record.ts'
-import { repairOfNodes } from './repair.ts'
 import { interruptedTest, resumedRecord } from './resume.ts'
 import { chooseNodes, refuseGrownPool, refuseSuspects, withStoredRetirement } from './retirement-checks.ts'
 import { unreachableChosenNodes } from './retirement-stage.ts'
@@ -54,9 +54,6 @@ export interface Circumstances {
   readonly digestFor: (id: string) => string
 }
 
-const unfinishedRun = (message: string, why: string, fix: string): RunError =>
-  new RunError('Refused', message, { why, fix, isUnfinished: true })
-
 /**
  * Throws if `kobe node maintain` finds an unfinished run of `kobe node retire`, or the reverse. Both commands use the
  * same record in the cluster, but neither can finish the other's run.
@@ -64,7 +61,8 @@ const unfinishedRun = (message: string, why: string, fix: string): RunError =>
 export function refuseOtherCommand({ verb }: MaintainRequest, stored: FoundRun | undefined): void {
   if (stored?.record === undefined || verbOf(stored.record) === verb) return
   const other = `kobe node ${verbOf(stored.record)}`
-  throw unfinishedRun(
+  throw unfinished(
+    'Refused',
     `this cluster has an unfinished run of \`${other}\``,
     `it began at ${stored.record.startedAt}; ${stored.writer} worked on it last`,
     `it is not running: continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
@@ -146,7 +144,8 @@ export function asScheduledResume<Found extends FoundRun>(
 export function refuseUnfinished(stored: FoundRun | undefined, which?: string): void {
   if (stored === undefined) return
   const record = readable(stored)
-  throw unfinishedRun(
+  throw unfinished(
+    'Refused',
     ['this cluster has an unfinished run', which].filter(Boolean).join(' '),
     `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes are done; ${stored.writer} worked on it last`,
     'it is not running: continue it with --resume or give it up with --abort',
@@ -156,7 +155,7 @@ export function refuseUnfinished(stored: FoundRun | undefined, which?: string): 
 function readable({ record }: FoundRun): RunRecord {
   if (record !== undefined) return record
   const why = `the ConfigMap ${RUN_OBJECT.namespace}/${RUN_OBJECT.name} was edited, or is from another version of Kobe`
-  throw unfinishedRun('the record of the unfinished run cannot be read', why, 'give the run up with --abort')
+  throw unfinished('Refused', 'the record of the unfinished run cannot be read', why, 'give the run up with --abort')
 }
 
 /** Returns what a run gets when it starts. The digest of its command may depend on the new ID. */
@@ -231,8 +230,8 @@ export function recordToResume(
   if (request.hasSelectors && !sameStatus(request.selection, before.selection))
     throw invalid('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
   requireChecksAgain(request, before)
-  const unfinished = [...before.commands].filter(([, command]) => !isFinished(command) && !isWrittenOff(command))
-  const open = [...unfinished.map(([name]) => name), ...doubtedNodes(before, nodes)]
+  const begun = [...before.commands].filter(([, command]) => !isFinished(command) && !isWrittenOff(command))
+  const open = [...begun.map(([name]) => name), ...doubtedNodes(before, nodes)]
   const unreachable = unreachableChosenNodes(before, nodes).map(({ metadata }) => metadata.name)
   // A node that is still due may be named with --retry, because an earlier resume may have stopped before its second turn.
   const stray = [

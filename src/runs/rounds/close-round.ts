@@ -1,20 +1,18 @@
 /** Closes a round that is over: one that is finished, one that has grown too old, and one that a person gives up. */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
-import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { endingOf } from '../../core/maintain/ending.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { newRejection, rejectionOf } from '../../core/maintain/rounds/decisions.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
 import { laterWavesOf, latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
-import { isKubeError } from '../../kube/errors.ts'
 import { askUser } from '../require-rights.ts'
-import { type Outcome, performRun } from '../run.ts'
 import { notify } from './end-round.ts'
 import type { RoundOutcome } from './round-caller.ts'
 import { decisionsIn, markIn, RoundJudge } from './round-judge.ts'
 import { readRows } from './round-status.ts'
-import { marksIn, refreshAll, type Venue } from './venue.ts'
+import { marksIn, refreshAll, runIn, type Venue } from './venue.ts'
 
 type Ended = NonNullable<RoundMark['ended']>
 
@@ -43,21 +41,9 @@ async function endMarks(venue: Venue, round: Round, ended: Ended): Promise<void>
     })
 }
 
-async function abortIn({ caller }: Venue, context: string, request: MaintainRequest): Promise<Outcome> {
-  const connection = await caller.connect(context)
-  try {
-    const outcome = await performRun({ ...request, clusterOptions: connection.clusterOptions }, connection.cluster, {
-      ...connection.caller,
-      confirm: async () => undefined,
-    })
-    if (!request.keepsVerdict) await connection.report(outcome)
-    return outcome
-  } catch (error) {
-    if (!isKubeError(error)) throw error
-    return { error: lostError(context, error.message) }
-  } finally {
-    connection.close()
-  }
+async function abortIn({ caller }: Venue, context: string, request: MaintainRequest): Promise<RunError | undefined> {
+  const outcome = await runIn(caller, context, request, () => ({}))
+  return typeof outcome === 'string' ? lostError(context, outcome) : outcome.error
 }
 
 const lostError = (context: string, why: string): RunError =>
@@ -74,7 +60,7 @@ export async function closeRound(venue: Venue, round: Round, ended: Exclude<Ende
   const request = { ...venue.asked.request, mode: 'abort', hasSelectors: false, keepsVerdict: true } as const
   for (const { context, reading, state } of venue.watches) {
     if (!reading?.record || reading.record.options.scheduled || state.silence) continue
-    const { error } = await abortIn(venue, context, request)
+    const error = await abortIn(venue, context, request)
     if (error)
       venue.caller.say(
         'Warning',
@@ -104,14 +90,10 @@ async function rejectAndEnd(venue: Venue, judge: RoundJudge): Promise<void> {
       fix: 'check the connection, and repeat the abort',
     })
   await endMarks(venue, round, 'Aborted')
-  const message = `${cause}, so the command is rejected`
-  const event = {
-    event: 'Cancelled',
-    reason: NodeReason.Cancelled,
-    message,
-    remedy: judge.rejectedError()?.advice.fix ?? '',
-  } as const
-  await notify(venue, { round: round.number, rows: [] }, event, { isDone: false })
+  const error = new RunError('Interrupted', `${cause}, so the command is rejected`, {
+    fix: judge.rejectedError()?.advice.fix,
+  })
+  await notify(venue, { round: round.number, rows: [], ...endingOf({ error }) }, { isDone: false })
 }
 
 /** An abort has no command, so it is about the one that the round had last. */
@@ -132,9 +114,9 @@ export async function abortRound(venue: Venue): Promise<RoundOutcome> {
   const errors = inScope.flatMap(({ context, state: { silence } }) =>
     silence ? lostError(context, silence.message) : [],
   )
-  for (const { context } of withRun) errors.push(...[(await abortIn(venue, context, request)).error ?? []].flat())
+  for (const { context } of withRun) errors.push(...[(await abortIn(venue, context, request)) ?? []].flat())
   await refreshAll(venue)
   // An abort lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
   const rows = (judge ? await readRows(venue, judge) : []).map((row) => ({ ...row, nodes: [], controlNodes: [] }))
-  return { round: open?.number, rows, verdict: 'Aborted', error: errors[0] }
+  return { ...endingOf({ error: errors[0] }), round: open?.number, rows, verdict: 'Aborted' }
 }

@@ -3,7 +3,6 @@
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { createKeyedQueue } from '../../base/keyed-queue.ts'
-import { isOfChange } from '../../core/maintain/going-ahead.ts'
 import { withDecisions } from '../../core/maintain/history.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { changeOf, type RunRecord } from '../../core/maintain/record.ts'
@@ -17,10 +16,10 @@ import { sameStatus } from '../../core/status-equality.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Caller, RunCluster } from '../caller.ts'
 import { updateHistory } from '../history-store.ts'
-import { clusterId } from '../notify.ts'
+import { clusterId } from '../publish.ts'
 import { GRANT_RIGHTS } from '../require-rights.ts'
 import { observePresence } from '../run-lock.ts'
-import { readRun } from '../run-store.ts'
+import { readRun, recordOfChange } from '../run-store.ts'
 import { readStored, type Stored, updateStored } from './mark-store.ts'
 import { MAX_ANSWER_MS, WatchedObjects } from './watched-objects.ts'
 
@@ -43,7 +42,7 @@ async function readCluster(cluster: RunCluster, request: MaintainRequest, signal
   const run = await readRun(client, [])
   // The mark is read last, because a run writes it before it gives up its lock and its record.
   const { mark, decisions } = await readStored(cluster, changeOf(request.options))
-  const record = [run?.record, run?.waiting?.record].find((one) => isOfChange(request, one))
+  const record = recordOfChange(run, changeOf(request.options))
   const freeze = requests.freezes.map((one) => `frozen ${describeRequest(one)}`).join('; ') || undefined
   const isStopped = record?.options.round === mark?.number && !mark?.ended && (!mark?.isFinished || live !== undefined)
   return {

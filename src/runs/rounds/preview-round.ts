@@ -6,13 +6,11 @@ import { lacksProof } from '../../core/maintain/rounds/plan-round.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
 import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { performRun } from '../run.ts'
 import type { ClusterWatch } from './cluster-watch.ts'
 import type { ClusterPlan, RoundRequest } from './round-caller.ts'
 import { requestIn } from './round-driver.ts'
 import type { RoundJudge } from './round-judge.ts'
-import type { Venue } from './venue.ts'
+import { runIn, type Venue } from './venue.ts'
 
 const hasWork = ({ totalNodes, leftOut }: RolloutPlan, { isScheduled }: MaintainRequest): boolean =>
   totalNodes > 0 || leftOut.some(({ node, ...why }) => accountOfLeftOut({ name: node, ...why }).isLeft || !isScheduled)
@@ -51,23 +49,15 @@ async function preview(
   if (isFinishedIn(reading?.mark, judge.round) && context !== asked.only)
     return { context, isDue: false, note: 'it is finished' }
   const request = dryRunOf(asked, judge, watch)
-  const connection = await caller.connect(context)
   let plan: RolloutPlan | undefined
-  try {
-    const { error } = await performRun(request, connection.cluster, {
-      ...connection.caller,
-      say: (kind, text) => (kind === 'Info' ? undefined : connection.caller.say(kind, text)),
-      async showPlan(choice) {
-        plan = choice.plan
-      },
-    })
-    return clusterPlanOf(watch, request, plan, error)
-  } catch (error) {
-    if (!isKubeError(error)) throw error
-    return { context, isDue: true, note: `it does not answer: ${error.message}` }
-  } finally {
-    connection.close()
-  }
+  const outcome = await runIn(caller, context, request, (own) => ({
+    say: (kind, text) => (kind === 'Info' ? undefined : own.say(kind, text)),
+    async showPlan(choice) {
+      plan = choice.plan
+    },
+  }))
+  if (typeof outcome === 'string') return { context, isDue: true, note: `it does not answer: ${outcome}` }
+  return clusterPlanOf(watch, request, plan, outcome.error)
 }
 
 export async function previewAll(venue: Venue, judge: RoundJudge): Promise<ClusterPlan[]> {

@@ -7,8 +7,7 @@ import type { Rejection } from '../../core/maintain/rounds/decisions.ts'
 import type { Round, Wave } from '../../core/maintain/rounds/round.ts'
 import type { RoundMark } from '../../core/maintain/rounds/round-mark.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
-import type { Caller, RunCluster } from '../caller.ts'
-import type { Outcome } from '../run.ts'
+import type { Caller, Outcome, RunCluster } from '../caller.ts'
 
 export interface RoundRequest {
   /** What each cluster's run is asked for. */
@@ -31,8 +30,6 @@ export interface Connection {
   readonly caller: Caller
   /** The words that choose this cluster in a command line that its run prints. */
   readonly clusterOptions: readonly string[]
-  /** Prints what has become of a run. */
-  report(outcome: Outcome): Promise<void>
   close(): void
 }
 
@@ -108,17 +105,14 @@ export interface Proposal extends RoundStatus {
   readonly weakenings?: readonly string[]
 }
 
-export interface RoundOutcome {
+export interface RoundOutcome extends Outcome {
   /** It is absent if no round was open, and none has begun. */
   readonly round?: number | undefined
   readonly rows: readonly ClusterRow[]
-  readonly verdict?: 'Succeeded' | 'Unfinished' | 'Blocked' | 'Failed' | 'Cancelled' | 'Refused' | 'Aborted'
   /** Says which time nobody has watched. */
   readonly unwatched?: string | undefined
-  readonly error?: RunError | undefined
-  /** The cluster whose run has ended with that error. */
+  /** The cluster whose run has ended with the error. */
   readonly failedIn?: string | undefined
-  readonly refusesPlan?: boolean
   /** What the round was waiting for when its time ended. */
   readonly waitsFor?: string | undefined
   /** The errors of runs that a rejection has taken the place of. */

@@ -1,8 +1,7 @@
 /** Executes the plans of a round: it starts the clusters' runs, holds them, and stops them. */
 
 import { isControlNode } from '../../api/node-facts.ts'
-import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
-import { editedError, RunError } from '../../core/maintain/maintain-request.ts'
+import { editedError, type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { changeOf } from '../../core/maintain/record.ts'
 import { brokenNodes } from '../../core/maintain/rounds/judge-cluster.ts'
 import {
@@ -15,15 +14,15 @@ import {
 } from '../../core/maintain/rounds/plan-round.ts'
 import { failureOfRun, hasReached, isFinishedIn, markOfRound } from '../../core/maintain/rounds/round-mark.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import type { Caller } from '../caller.ts'
-import { type Outcome, performRun } from '../run.ts'
+import { ifKubeError } from '../../kube/errors.ts'
+import type { Caller, Outcome } from '../caller.ts'
 import { type ClusterWatch, TICK_MS } from './cluster-watch.ts'
+import type { RoundStop } from './end-round.ts'
 import { isOver, updateMark } from './mark-store.ts'
 import type { RoundCaller, RoundRequest } from './round-caller.ts'
 import type { RoundJudge } from './round-judge.ts'
 import { Seat } from './seat.ts'
-import { sameClusterError } from './venue.ts'
+import { runIn, sameClusterError } from './venue.ts'
 
 /** Returns the request of one cluster's run. It goes on without the nodes that an approval has set aside, as long as they are out of order. */
 export function requestIn(
@@ -43,16 +42,6 @@ export function requestIn(
     options: { ...request.options, ...skip, round: number, edition, roundStart, needsProof },
     inRound: { round, choosesNodes, repeats: hasReached(reading?.mark, round) ? reading?.mark?.repeats : undefined },
   }
-}
-
-export interface RoundEnd {
-  readonly isDone: boolean
-  readonly error: RunError | undefined
-  readonly failedIn: string | undefined
-  /** What the round was waiting for when its time ended. */
-  readonly wait: Wait | undefined
-  /** How many nodes this process has finished. */
-  readonly finished: number
 }
 
 interface DriverOptions extends RoundRequest {
@@ -86,7 +75,7 @@ export class RoundDriver {
     this.#stop(new RunError('Failed', 'Kobe has failed', {}))
   }
 
-  async drive(): Promise<RoundEnd> {
+  async drive(): Promise<RoundStop> {
     const { caller, clock } = this.#options
     let plan: RoundPlan = {}
     while (!caller.cancel.aborted && !this.#stopping.signal.aborted) {
@@ -162,24 +151,22 @@ export class RoundDriver {
   }
 
   async #pass({ watch }: Seat): Promise<void> {
-    const {
-      judge: { round },
-      request,
-      caller,
-    } = this.#options
+    const { judge, request, caller } = this.#options
+    const { round } = judge
     const { clock } = watch.cluster
     await updateMark(watch.cluster, changeOf(request.options), (mark) =>
       isOver(mark, round) ? undefined : { ...markOfRound(mark, round, clock.now()), isFinished: true },
-    ).then(this.wake, (error: unknown) => {
-      if (!isKubeError(error)) throw error
-      caller.say('Warning', `warning: cannot mark ${watch.context} as finished; trying again: ${error.message}`)
-    })
+    ).then(
+      this.wake,
+      ifKubeError((why) =>
+        caller.say('Warning', `warning: cannot mark ${watch.context} as finished; trying again: ${why}`),
+      ),
+    )
     await watch.refresh()
   }
 
-  #callerFor(seat: Seat, caller: Caller): Caller {
+  #callerFor(seat: Seat, caller: Caller): Partial<Caller> {
     return {
-      ...caller,
       cancel: AbortSignal.any([caller.cancel, this.#stopping.signal]),
       // The round calls the heartbeat, because one cluster's success says nothing about the others.
       receivers: caller.receivers.filter(({ isHeartbeat }) => !isHeartbeat),
@@ -188,7 +175,6 @@ export class RoundDriver {
         const error = this.#options.judge.rejectedError()
         return error && { error, spares: seat.runs === 0 ? this.#options.request.retry : [] }
       },
-      confirm: async () => undefined,
       follow(...call) {
         const follower = caller.follow(...call)
         let hasBegun = false
@@ -203,49 +189,32 @@ export class RoundDriver {
     }
   }
 
-  /** Returns undefined if a request has failed before the run has begun. */
-  async #perform(seat: Seat, start: Start): Promise<Outcome | undefined> {
-    const { request, judge, caller } = this.#options
-    const connection = await caller.connect(start.context)
-    try {
-      // A second run is only for the proof, and must not repeat the user's decisions about single nodes.
-      const asked: MaintainRequest =
-        seat.runs === 0 ? request : { ...request, mode: 'start', retry: [], assumeDone: [] }
-      const outcome = await performRun(
-        requestIn({ ...asked, clusterOptions: connection.clusterOptions }, judge, seat.watch, start),
-        connection.cluster,
-        this.#callerFor(seat, connection.caller),
-      )
-      await connection.report(outcome)
-      return outcome
-    } catch (error) {
-      if (error === this.#stopping.signal.reason || error === caller.cancel.reason) return {}
-      if (!isKubeError(error)) throw error
-      seat.noteOutage(error.message)
-      return undefined
-    } finally {
-      connection.close()
-    }
-  }
-
   async #run(seat: Seat, start: Start): Promise<void> {
+    const { request, judge, caller } = this.#options
     const { watch } = seat
-    const outcome = await this.#perform(seat, start)
-    if (outcome === undefined) return
-    const { error, ending } = outcome
-    this.#finished += ending?.finished ?? 0
+    // A second run is only for the proof, and must not repeat the user's decisions about single nodes.
+    const asked: MaintainRequest = seat.runs === 0 ? request : { ...request, mode: 'start', retry: [], assumeDone: [] }
+    const run = runIn(caller, start.context, requestIn(asked, judge, watch, start), (own) => this.#callerFor(seat, own))
+    const outcome = await run.catch((error: unknown): Outcome => {
+      if (error === this.#stopping.signal.reason || error === caller.cancel.reason) return {}
+      throw error
+    })
+    if (typeof outcome === 'string') return seat.noteOutage(outcome)
+    const { error, finished = 0 } = outcome
+    this.#finished += finished
     await Promise.race([watch.refresh(), this.#options.clock.after(MAX_REFRESH_MS, this.#stopping.signal)])
     seat.ownFailure = undefined
     // Another process or a freeze has come between the plan and the lock, and the next plan waits for that.
     if (error?.advice.waitsFor === 'WorkingRun' || error?.advice.waitsFor === 'Freeze') return
-    seat.noteRun(start.needsProof && start.choosesNodes && !!ending?.finished)
+    seat.noteRun(start.needsProof && start.choosesNodes && finished > 0)
     this.#conclude(watch, error)
   }
 
   #conclude(watch: ClusterWatch, error: RunError | undefined): void {
     const isFinished = isFinishedIn(watch.reading?.mark, this.#options.judge.round)
-    if (isFinished && (error === undefined || error.kind === 'Failed' || error.kind === 'Postponed')) return
-    if (error && error.kind !== 'Postponed') this.#stop(error, watch.context)
+    const isLate = error?.kind === 'Postponed' || error?.kind === 'OutsideWindow'
+    if (isFinished && (error === undefined || error.kind === 'Failed' || isLate)) return
+    if (error && !isLate) this.#stop(error, watch.context)
     // Only the end of its time leaves a run unfinished without a failure, and the clusters' clocks may differ.
     else this.#options = { ...this.#options, until: 0 }
   }

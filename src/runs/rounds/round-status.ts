@@ -5,7 +5,7 @@ import { describeOutcomes, type NodeAccount } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
-import { accountOf, leftNodes } from '../../core/maintain/account.ts'
+import { leftNodes } from '../../core/maintain/account.ts'
 import {
   describeControlNodes,
   type NodeStanding,
@@ -13,7 +13,6 @@ import {
   standingsOf,
 } from '../../core/maintain/change-standing.ts'
 import { isSameCommand } from '../../core/maintain/command-digest.ts'
-import { isOfChange } from '../../core/maintain/going-ahead.ts'
 import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
 import { changeOf } from '../../core/maintain/record.ts'
 import { approvalOf } from '../../core/maintain/rounds/decisions.ts'
@@ -21,9 +20,8 @@ import { bakedAt } from '../../core/maintain/rounds/plan-round.ts'
 import type { Round, Wave } from '../../core/maintain/rounds/round.ts'
 import { hasReached, isFinishedIn, type RoundMark } from '../../core/maintain/rounds/round-mark.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { listNodesFor } from '../history-store.ts'
-import { readRun } from '../run-store.ts'
+import { ifKubeError } from '../../kube/errors.ts'
+import { readChange } from '../history-store.ts'
 import type { ClusterWatch, Reading } from './cluster-watch.ts'
 import type { ClusterRow } from './round-caller.ts'
 import type { RoundJudge } from './round-judge.ts'
@@ -36,12 +34,8 @@ interface Sighting extends Pick<ClusterRow, 'nodes' | 'controlNodes'> {
 }
 
 async function sight({ cluster, reading }: ClusterWatch, request: MaintainRequest): Promise<Sighting> {
-  const all = await listNodesFor(cluster.client, changeOf(request.options))
-  const stored = await readRun(cluster.client, all)
-  const now = cluster.clock.now()
-  const record = [stored?.record, stored?.waiting?.record].find((one) => isOfChange(request, one))
-  const isAlive = record === stored?.record && reading?.live !== undefined
-  const account = record && accountOf(record, { nodes: all, now, isAlive })
+  const isWorking = (): boolean => reading?.live !== undefined
+  const { nodes: all, now, account } = await readChange(cluster, changeOf(request.options), isWorking)
   const olderThanMs = parseDuration(request.options.olderThan)
   const nodes = standingsOf(all, {
     selection: ownSelectors(request.selection, request.options),
@@ -145,7 +139,7 @@ export async function readRows(venue: Venue, judge: RoundJudge): Promise<Cluster
   const { request, waves } = venue.asked
   const sightings = new Map<ClusterWatch, Sighting | string>()
   await inAll(venue, async (watch) => {
-    const sighting = watch.state.silence?.message ?? (await sight(watch, request).catch(asSilence))
+    const sighting = watch.state.silence?.message ?? (await sight(watch, request).catch(ifKubeError((why) => why)))
     if (!venue.caller.cancel.aborted) sightings.set(watch, sighting)
   })
   // An interrupted process waits for no list, and still knows how far each cluster is.
@@ -158,11 +152,6 @@ export async function readRows(venue: Venue, judge: RoundJudge): Promise<Cluster
         ...rowOf(watch, sightings.get(watch) ?? missing, wave, judge),
       })),
   )
-}
-
-function asSilence(error: unknown): string {
-  if (!isKubeError(error)) throw error
-  return error.message
 }
 
 /** Returns what a row says beyond its state. */

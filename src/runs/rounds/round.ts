@@ -7,6 +7,7 @@ import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { DAY_MS } from '../../base/day.ts'
 import { appliedCommands, refuseCorrectedChange } from '../../core/maintain/changed-command.ts'
+import { endingOf } from '../../core/maintain/ending.ts'
 import { RunError } from '../../core/maintain/maintain-request.ts'
 import { plannedNodes } from '../../core/maintain/next-night.ts'
 import { receiptFor } from '../../core/maintain/receipts.ts'
@@ -27,7 +28,7 @@ import { momentOf } from '../../core/nodes/state/run-facts.ts'
 import { endOfWork, refuseLiveRun } from '../session.ts'
 import { approve } from './approve.ts'
 import { abortRound, closeRound } from './close-round.ts'
-import { type Ending, endRound } from './end-round.ts'
+import { endRound, type RoundStop } from './end-round.ts'
 import { previewAll, withRepeats } from './preview-round.ts'
 import type { ClusterPlan, RoundCaller, RoundOutcome, RoundRequest } from './round-caller.ts'
 import { RoundDriver } from './round-driver.ts'
@@ -138,7 +139,7 @@ async function drive(
   judge: RoundJudge,
   plans: readonly ClusterPlan[],
   until: number | undefined,
-): Promise<Ending> {
+): Promise<RoundStop> {
   const { asked, caller, watches, first } = venue
   const isDue = (context: string): boolean => plans.some((one) => one.context === context && one.isDue)
   const driver = new RoundDriver({ ...asked, judge, caller, clock: first.cluster.clock, until }, watches, isDue)
@@ -238,6 +239,8 @@ export const performRound = (asked: RoundRequest, caller: RoundCaller): Promise<
   inVenue(asked, caller, (venue) =>
     (asked.approves ? approve : maintain)(venue).catch((error: unknown) => {
       if (!(error instanceof RunError)) throw error
-      return asked.approves ? { rows: [], error } : endRound(venue, undefined, { isDone: false, error })
+      return asked.approves
+        ? { rows: [], ...endingOf({ error }) }
+        : endRound(venue, undefined, { isDone: false, error })
     }),
   )

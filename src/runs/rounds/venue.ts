@@ -10,7 +10,9 @@ import { type Gate, gatedClusters, weakenings } from '../../core/maintain/rounds
 import type { ClusterName, Round } from '../../core/maintain/rounds/round.ts'
 import { latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
 import { sameStatus } from '../../core/status-equality.ts'
-import { digestOf } from '../run.ts'
+import { ifKubeError } from '../../kube/errors.ts'
+import type { Caller, Outcome } from '../caller.ts'
+import { digestOf, performRun } from '../run.ts'
 import { ClusterWatch } from './cluster-watch.ts'
 import type { Connection, RoundCaller, RoundRequest } from './round-caller.ts'
 import { decisionsIn } from './round-judge.ts'
@@ -46,6 +48,22 @@ export async function inVenue<T>(
     for (const connection of connections) connection.close()
     await Promise.all(watches.map(({ objects }) => objects.stopped()))
   }
+}
+
+/** Performs a run on a connection of its own. Returns the message of a request that has failed before the run has begun. */
+export async function runIn(
+  caller: RoundCaller,
+  context: string,
+  request: MaintainRequest,
+  adapt: (own: Caller) => Partial<Caller>,
+): Promise<Outcome | string> {
+  const { cluster, clusterOptions, caller: own, close } = await caller.connect(context)
+  const run = performRun({ ...request, clusterOptions }, cluster, {
+    ...own,
+    confirm: async () => undefined,
+    ...adapt(own),
+  })
+  return await run.catch(ifKubeError((why) => why)).finally(close)
 }
 
 /** Waits for work in all clusters, but no longer than an answer may take. */

@@ -5,9 +5,9 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a run that its window ends says that it has succeeded',
     breaks: 'Truth',
-    file: 'src/core/maintain/verdict.ts',
-    find: 'if (left.length > 0) return judgeLeft(end, left)',
-    replace: '',
+    file: 'src/core/maintain/ending.ts',
+    find: "endsWithWindow ? 'WindowEnded'",
+    replace: "endsWithWindow ? 'Done'",
     worlds: ['6'],
   },
   {
@@ -37,9 +37,9 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a night that its window ends pages somebody',
     breaks: 'NoFalseAlarm',
-    file: 'src/core/maintain/verdict.ts',
-    find: 'finished > 0 || (hasFailed',
-    replace: '(hasFailed',
+    file: 'src/core/maintain/ending.ts',
+    find: '(hasProgress ? sound : stuck)',
+    replace: 'stuck',
     worlds: ['6'],
   },
 ]

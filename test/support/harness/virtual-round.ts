@@ -124,7 +124,6 @@ export function startRound(fleet: Fleet, round: VirtualRound): RoundProcess {
     connect: async (context) => ({
       ...connectTo(context),
       clusterOptions: [],
-      report: async () => undefined,
       close: () => undefined,
     }),
     showPlan: async () => undefined,

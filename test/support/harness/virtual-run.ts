@@ -11,9 +11,8 @@ import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { afterTimer, type Clock } from '../../../src/kube/clock.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import type { Log } from '../../../src/kube/log.ts'
-import type { Call, Caller, RunCluster } from '../../../src/runs/caller.ts'
-import { type Outcome, performRun } from '../../../src/runs/run.ts'
-import type { RunReceiver } from '../../../src/runs/run-notifier.ts'
+import type { Call, Caller, Outcome, RunCluster, RunReceiver } from '../../../src/runs/caller.ts'
+import { performRun } from '../../../src/runs/run.ts'
 import { readRun } from '../../../src/runs/run-store.ts'
 import { FakeApiServer, type Stored } from '../../explore/clusters/api-server.ts'
 import type { FakeClock } from '../fakes/fake-clock.ts'
@@ -186,6 +185,7 @@ export function callerOf(
     surroundings: async () => ({ own: [], ownBootId: undefined, server: { host: 'virtual', addresses: [] } }),
     say: (_kind, text) => run.said?.push(text),
     confirm: async () => undefined,
+    showOutcome: async () => undefined,
     causeOf: ({ message }) => message,
     async showPlan({ plan }) {
       seen.plan = plan
@@ -249,13 +249,13 @@ async function perform(world: RunWorld, request: MaintainRequest, run: VirtualRu
  */
 export async function runVirtually(world: RunWorld, run: VirtualRun = {}): Promise<Stored> {
   const { plan, status, outcome } = await perform(world, await requestOf(world, run), run)
-  const { ending, error } = outcome ?? {}
+  const { timeline, error } = outcome ?? {}
   if (status || !outcome)
     return {
       ...status,
       plan,
       error,
-      timeline: ending?.timeline,
+      timeline,
       isKilled: outcome === undefined,
     }
   const message = [error?.message, error?.advice.why].filter(Boolean).join(': ')

@@ -1,14 +1,11 @@
 /** Builds the errors with which a process leaves a round, each with the ways on. */
 
-import { RunError } from '../maintain-request.ts'
+import { RunError, unfinished } from '../maintain-request.ts'
 import { describeRejection, type Rejection } from './decisions.ts'
 import type { Trouble } from './judge-cluster.ts'
 import type { RoundMark } from './round-mark.ts'
 
 const REPEAT = 'then repeat your command line'
-
-const unfinished = (kind: RunError['kind'], message: string, why: string | undefined, fix: string): RunError =>
-  new RunError(kind, message, { why, fix, isUnfinished: true })
 
 /** What the advice has to know of the user's line. */
 export interface Wording {
@@ -91,7 +88,7 @@ export const closedGateError = (contexts: readonly string[]): RunError =>
 
 export const expiredError = (number: number, lacking: readonly string[], why: string): RunError =>
   unfinished(
-    'Failed',
+    'Expired',
     `round ${number} is ended for its age, and ${lacking.join(', ')} did not get its change`,
     why,
     'remove that cause, or take the cluster out of the file and approve that; the next round has begun',

@@ -6,7 +6,7 @@ import { ROUND_START, usesRoundStart, type Wave } from '../../../../core/maintai
 import type { Caller } from '../../../../runs/caller.ts'
 import { performRound } from '../../../../runs/rounds/round.ts'
 import { type CommandContext, type CommandInput, firstGiven, flagOf, listOption } from '../../../define-command.ts'
-import { EXIT, type ExitCode, UserError, usageError } from '../../../user-error.ts'
+import { type ExitCode, UserError, usageError } from '../../../user-error.ts'
 import { type ChangeFile, readChangeFile } from './change-file.ts'
 import { OF_ONE_CLUSTER } from './file-keys.ts'
 import { prepareRequest, runRequest } from './maintain.ts'
@@ -15,7 +15,7 @@ import { parseRequest, type TypedRequest, withScripts } from './request.ts'
 import { askedOf, callerOf, type Line, lineIn } from './round-line.ts'
 import { warnWithoutPlaceholder } from './show-plan.ts'
 import { printRoundResult } from './show-round.ts'
-import { userErrorOfRun } from './way-out.ts'
+import { exitWith } from './way-out.ts'
 
 /** An abort takes only the cluster and the name of the change from the file. */
 function inputOf({ input, waves }: ChangeFile, flags: CommandInput): CommandInput {
@@ -80,9 +80,7 @@ async function runRound(line: Line, waves: readonly Wave[], flags: CommandInput)
   warnWithoutPlaceholder(line)
   const outcome = await performRound(askedOf(line, waves, flags), callerOf(line, waves))
   await printRoundResult(context, request, outcome)
-  const { error, failedIn, runError } = outcome
+  const { failedIn, runError } = outcome
   if (runError) context.output.note(`kobe: ${[runError.message, runError.advice.why ?? []].flat().join(': ')}`)
-  if (error === undefined) return outcome.refusesPlan ? EXIT.refused : EXIT.ok
-  if (failedIn === undefined) throw userErrorOfRun(error, request, context.signal)
-  throw userErrorOfRun(error, lineIn(line, failedIn).request, context.signal, failedIn)
+  return exitWith(outcome, failedIn === undefined ? request : lineIn(line, failedIn).request, context.signal, failedIn)
 }

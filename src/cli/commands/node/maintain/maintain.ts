@@ -5,7 +5,7 @@ import { processEnv } from '../../../../config.ts'
 import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
 import type { Caller } from '../../../../runs/caller.ts'
-import { clusterId, clusterNameOf } from '../../../../runs/notify.ts'
+import { clusterId, clusterNameOf } from '../../../../runs/publish.ts'
 import { GRANT_RIGHTS } from '../../../../runs/require-rights.ts'
 import type { Connection } from '../../../../runs/rounds/round-caller.ts'
 import { performRun } from '../../../../runs/run.ts'
@@ -14,20 +14,20 @@ import { clusterError, connectUserCluster, describeCluster } from '../../../host
 import { requireYes } from '../../../terminal/choose.ts'
 import { clockTime } from '../../../terminal/live/elapsed.ts'
 import { causeText } from '../../../terminal/live/watch-operation.ts'
-import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
+import { type ExitCode, usageError } from '../../../user-error.ts'
 import { clusterChoice, defaultKubeconfigs } from '../kubeconfig-options.ts'
 import { CommandCluster } from './command-cluster.ts'
 import { captureCommand, requireProgram, runNodeCommand } from './node-command.ts'
 import { readReceivers } from './notify.ts'
 import { requireReportFile, writeReport } from './report-file.ts'
 import { parseRetirement, type TypedRequest } from './request.ts'
-import { printAbort, printRunResult } from './run-result.ts'
+import { printOutcome } from './run-result.ts'
 import { questionOf, questionOfAbort, showPlan, warnWithoutPlaceholder } from './show-plan.ts'
 import { followerOf } from './show-progress.ts'
 import { readSurroundings } from './surroundings.ts'
 import { isText, type Terminal } from './terminal.ts'
 import { parseUntil } from './until-option.ts'
-import { userErrorOfRun } from './way-out.ts'
+import { exitWith } from './way-out.ts'
 
 export const retire = async (context: CommandContext, input: CommandInput): Promise<ExitCode> =>
   await runRequest(context, input, parseRetirement(input))
@@ -69,10 +69,6 @@ export async function connect(
     clusterOptions: request.clusterOptions,
     cluster: { ...cluster, client: { ...cluster.client, close }, clientAt: clientsWith(cluster.credentials) },
     caller: context.virtual?.callerOf(caller, cluster) ?? caller,
-    async report({ abort, ending, undelivered = [] }) {
-      if (abort) await printAbort(terminal, abort)
-      if (ending) printRunResult({ ...terminal, ...ending }, undelivered)
-    },
     close() {
       close()
       commandCluster.close()
@@ -86,13 +82,11 @@ export async function runRequest(
   request: TypedRequest,
   receivers = prepareRequest(context, input, request),
 ): Promise<ExitCode> {
-  const { terminal, cluster, caller, report, close } = await connect(context, input, request, receivers)
+  const { terminal, cluster, caller, close } = await connect(context, input, request, receivers)
   caller.say('Info', describeCluster(terminal.cluster))
   try {
     const outcome = await performRun(request, cluster, caller)
-    await report(outcome)
-    if (outcome.error) throw userErrorOfRun(outcome.error, request, caller.kill.aborted ? caller.kill : context.signal)
-    return outcome.refusesPlan ? EXIT.refused : EXIT.ok
+    return exitWith(outcome, request, caller.kill.aborted ? caller.kill : context.signal)
   } catch (error) {
     throw clusterError(terminal.cluster, error, GRANT_RIGHTS)
   } finally {
@@ -150,6 +144,7 @@ function callerAt(terminal: Terminal): Omit<Caller, 'receivers'> {
     capture: (call, mergesStreams) => captureCommand(ofCommands, { ...call, cluster: commandCluster }, mergesStreams),
     follow: followerOf(terminal),
     causeOf: (ended) => causeText(context, ended),
-    keepReport: (ending) => writeReport(terminal, ending),
+    keepReport: (conclusion) => writeReport(terminal, conclusion),
+    showOutcome: (outcome) => printOutcome(terminal, outcome),
   }
 }

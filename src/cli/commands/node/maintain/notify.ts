@@ -6,7 +6,7 @@ import { readUserFile } from '../../../../client/user-file.ts'
 import { processEnv } from '../../../../config.ts'
 import { parseRoutingKey, parseWebUrl } from '../../../../controllers/notifications/send.ts'
 import { looksLikeSecret, NOT_SHOWN } from '../../../../net/shown-path.ts'
-import type { RunReceiver } from '../../../../runs/run-notifier.ts'
+import type { RunReceiver } from '../../../../runs/caller.ts'
 import { usageError } from '../../../user-error.ts'
 
 const TYPES: Readonly<Record<string, Receiver['type']>> = {

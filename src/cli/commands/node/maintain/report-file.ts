@@ -7,7 +7,7 @@ import { KobeError } from '../../../../client/errors.ts'
 import { saveFile, writing } from '../../../../client/save-file.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
 import { operationReport } from '../../../../http/operations/operation-report.ts'
-import type { Ending } from '../../../../runs/caller.ts'
+import type { Conclusion } from '../../../../runs/caller.ts'
 import { usageError } from '../../../user-error.ts'
 import { markdownReport } from '../report/markdown-report.ts'
 import type { RunReport } from '../report/run-report.ts'
@@ -43,10 +43,10 @@ function trySave(path: string, text: string): string | undefined {
 }
 
 /** Writes the report of a run. The run's remedy replaces that of the operation, which names commands that need a Kobe server. */
-export function writeReport({ context, request, cluster }: Terminal, ending: Ending): void {
+export function writeReport({ context, request, cluster }: Terminal, conclusion: Conclusion): void {
   const { verb, reportFile, program } = request
-  const { record, operation, timeline, result, account, verdict, remedy } = ending
-  if (operation === undefined) return
+  const { record, operation, timeline, result, account, verdict } = conclusion
+  if (operation === undefined || record === undefined) return
   const whole = operationReport(operation, timeline, cluster.clock.now())
   const { id, startedAt, parts = [] } = record
   const report: RunReport = {
@@ -56,14 +56,14 @@ export function writeReport({ context, request, cluster }: Terminal, ending: End
       cluster: cluster.context,
       startedAt,
       requestedBy: parts[0] && describeUser(parts[0]),
-      remedy,
+      remedy: result && operation.status?.phase === 'Failed' ? conclusion.remedy : undefined,
     }),
     parts,
     changes: [record.options.change ?? []].flat(),
     // The report names only the program, because the command's arguments may contain secrets.
     request: `${verb === 'retire' ? 'Retire' : 'Drain'} each node${program && `, and run ${program} for it`}`,
     omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],
-    verdict: verdict.event,
+    verdict,
     ...(result &&
       account && { counts: describeCounts(account, result), outcomes: account.nodes, systems: result.systems }),
   }

@@ -1,18 +1,18 @@
 /** Prints the summary at the end of `kobe node maintain` or `kobe node retire`, and that of an abort. */
 
+import { namesOf } from '../../../../api/node-outcomes.ts'
 import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
-import { type Account, describeAccount } from '../../../../core/maintain/account.ts'
+import { type Account, describeAccount, leftNodes } from '../../../../core/maintain/account.ts'
 import { mayStillRun } from '../../../../core/maintain/command-stage.ts'
+import type { RunRecord } from '../../../../core/maintain/record.ts'
 import { describeDeletable } from '../../../../core/maintain/retirement-checks.ts'
 import { namesOfOngoingGaps } from '../../../../core/nodes/gaps/report-gaps.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
-import type { Abort } from '../../../../runs/abort.ts'
-import type { Ending, RunResult } from '../../../../runs/caller.ts'
+import type { Abort, Outcome, RunResult } from '../../../../runs/caller.ts'
 import { type CordonedNode, clusterWords, describeCordoned } from '../../../../runs/cordoned-nodes.ts'
-import type { FailedReceiver } from '../../../../runs/run-notifier.ts'
 import { printResult } from '../../../terminal/live/watch-operation.ts'
 import { SYSTEM_COLUMNS, systemRow } from '../report/run-report.ts'
 import { viewOfRun } from './show-progress.ts'
@@ -27,20 +27,27 @@ export function describeCounts(account: Account, { doneWithOtherCommand, resumab
   return `${describeAccount(account, { namesCordons: false }) || 'No node was due'}.${advice}`
 }
 
-type Run = Terminal & Ending
+type Run = Terminal & Outcome & { readonly record: RunRecord }
 
-export function printRunResult(run: Run, undelivered: readonly FailedReceiver[]): void {
-  const { context, result, account, verdict } = run
-  if (result === undefined || account === undefined) return
-  const ofAccount = {
-    verdict: verdict.event,
-    nodes: account.nodes,
-    dueNext: account.dueNext,
-    controlNodes: account.controlNodes,
-  }
+function describeLeft({ account, error, remedy }: Outcome): string[] {
+  const left = account && !error ? namesOf(leftNodes(account)) : []
+  if (left.length === 0) return []
+  return remedy
+    ? [`The window has closed. To go on, ${remedy}.`]
+    : [`Only ${someOf(left)} is left, because Kobe is running on it.`]
+}
+
+export async function printOutcome(terminal: Terminal, outcome: Outcome): Promise<void> {
+  const { context } = terminal
+  const { abort, record, result, account, verdict, undelivered = [] } = outcome
+  if (abort) return await printAbort(terminal, abort)
+  for (const line of isText(context) ? describeLeft(outcome) : []) context.output.line(line)
+  if (!record || !result || !account) return
+  const { nodes, dueNext, controlNodes } = account
+  const missed = undelivered.length > 0 && { undelivered }
   if (context.format === 'json')
-    context.output.event({ event: 'result', ...ofAccount, ...result, ...(undelivered.length > 0 && { undelivered }) })
-  if (isText(context)) printSummary(run, result, describeCounts(account, result))
+    context.output.event({ event: 'result', verdict, nodes, dueNext, controlNodes, ...result, ...missed })
+  if (isText(context)) printSummary({ ...terminal, ...outcome, record }, result, describeCounts(account, result))
 }
 
 function printSummary(run: Run, result: RunResult, counts: string): void {
@@ -72,7 +79,7 @@ function printRetired(run: Run, result: RunResult, ended: OperationView | undefi
   if (deletable === undefined || done.length === 0) return
   if (ended?.phase === 'Succeeded' && !resumable)
     for (const line of describeDeletable({ deletable, joined }, run.record.options)) output.say('', line)
-  else if (run.remaining.length > 0)
+  else if (run.remaining?.length)
     output.say('', 'The nodes that are done stay cordoned. Delete none before the run has succeeded.')
 }
 
@@ -162,7 +169,7 @@ function describeAbort({ request }: Terminal, { hasRun, leftovers: { givenBack }
   return [`There is no unfinished run. ${retired}`]
 }
 
-export async function printAbort(terminal: Terminal, abort: Abort): Promise<void> {
+async function printAbort(terminal: Terminal, abort: Abort): Promise<void> {
   const { context, server } = terminal.cluster
   const { output } = terminal.context
   const { aborted, cordoned, leftovers } = abort

@@ -2,10 +2,10 @@
 
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { optionOf } from '../../../../core/maintain/checks.ts'
-import type { RunError } from '../../../../core/maintain/maintain-request.ts'
 import { fixInRound } from '../../../../core/maintain/requests.ts'
+import type { Outcome } from '../../../../runs/caller.ts'
 import { interruptCode } from '../../../interrupt.ts'
-import { EXIT, UserError } from '../../../user-error.ts'
+import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
 import { type TypedRequest, wordsOf } from './request.ts'
 
 /**
@@ -60,30 +60,26 @@ function skipLine(request: TypedRequest, nodes: readonly string[], resumes: bool
   )
 }
 
-const EXIT_CODES = {
-  Invalid: EXIT.usage,
-  Denied: EXIT.auth,
-  Refused: EXIT.refused,
-  Postponed: EXIT.timeout,
-  Lost: EXIT.unavailable,
-  Failed: EXIT.operationFailed,
-} as const
-
-/** `signal` is the one that has interrupted the run, if any has. `cluster` is set if the run is one of several in a round. */
-export function userErrorOfRun(
-  { kind, message, advice }: RunError,
+/**
+ * Returns the exit code of an outcome without an error, and throws the error of any other. `signal` is the one that has
+ * interrupted the run, if any has. `cluster` is set if the run is one of several in a round.
+ */
+export function exitWith(
+  { error, exitCode = 0, refusesPlan }: Outcome,
   request: TypedRequest,
   signal: AbortSignal,
   cluster?: string,
-): UserError {
+): ExitCode {
+  if (error === undefined) return refusesPlan ? EXIT.refused : EXIT.ok
+  const { kind, message, advice } = error
   const { why, fix, isUnfinished, retries, skip } = advice
   const without = skip?.nodes.length ? skipLine(request, skip.nodes, skip.resumes) : undefined
   const own = without ? `${fix}; the following line goes on without the nodes that are in the way` : fix
-  return new UserError(cluster === undefined ? message : `${cluster}: ${message}`, {
+  throw new UserError(cluster === undefined ? message : `${cluster}: ${message}`, {
     why,
     fix: cluster === undefined ? own : fixInRound(own, cluster),
     run: retries ? retryLine(request, retries) : without,
     code: isUnfinished ? 'UnfinishedRun' : undefined,
-    exitCode: kind === 'Interrupted' ? interruptCode(signal) : EXIT_CODES[kind],
+    exitCode: kind === 'Interrupted' ? interruptCode(signal) : exitCode,
   })
 }

@@ -7,27 +7,10 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeAccount } from '../../../../api/node-outcomes.ts'
 import { parseJson, readUserFile } from '../../../../client/user-file.ts'
+import type { NodeChange } from '../../../../core/maintain/node-changes.ts'
+import type { RunPart } from '../../../../core/maintain/record.ts'
 import type { OperationReport } from '../../../../wording/describe-report.ts'
 import type { CommandContext } from '../../../define-command.ts'
-
-type Versions = Readonly<Record<string, string>>
-
-interface SystemView {
-  readonly node: string
-  readonly rebooted: boolean
-  readonly before?: Versions | undefined
-  readonly after: Versions
-}
-
-interface PartView {
-  readonly startedAt: string
-  readonly user: string
-  readonly host: string
-  readonly reason?: string
-  readonly overrides?: readonly string[]
-  readonly requests?: readonly string[]
-  readonly ended?: string
-}
 
 export interface RunReport extends OperationReport {
   /** A summary that says how many nodes are done, and which are not done, were skipped, joined or vanished. */
@@ -35,15 +18,15 @@ export interface RunReport extends OperationReport {
   /** How the run has ended. It differs from the phase of its operation, which also succeeds when the time ends. */
   readonly verdict?: string
   readonly outcomes?: readonly NodeAccount[]
-  readonly systems?: readonly SystemView[]
+  readonly systems?: readonly NodeChange[]
   /** The processes that have worked on the run, in order. */
-  readonly parts?: readonly PartView[]
+  readonly parts?: readonly RunPart[]
 }
 
 export const SYSTEM_COLUMNS: readonly string[] = ['Node', 'Rebooted', 'Kernel', 'OS image', 'Runtime', 'Kubelet']
 
-export function systemRow({ node, rebooted, before, after }: SystemView): string[] {
-  const cells = ['kernel', 'osImage', 'runtime', 'kubelet'].map((part) =>
+export function systemRow({ node, rebooted, before, after }: NodeChange): string[] {
+  const cells = (['kernel', 'osImage', 'runtime', 'kubelet'] as const).map((part) =>
     before?.[part] === after[part] ? after[part] || '-' : `${before?.[part] || 'unknown'} -> ${after[part]}`,
   )
   return [node, rebooted ? 'yes' : 'no', ...cells]

@@ -7,7 +7,7 @@ import { readChangeFile } from '../maintain/change-file.ts'
 import { withScripts } from '../maintain/request.ts'
 import { askedOf, callerOf, lineToLookAt } from '../maintain/round-line.ts'
 import { liftedBy } from '../maintain/show-round.ts'
-import { userErrorOfRun } from '../maintain/way-out.ts'
+import { exitWith } from '../maintain/way-out.ts'
 
 export async function approveRound(context: CommandContext, flags: CommandInput): Promise<undefined> {
   const { output } = context
@@ -18,8 +18,8 @@ export async function approveRound(context: CommandContext, flags: CommandInput)
   const bare = lineToLookAt(context, flags, file)
   const line = { ...bare, request: withScripts(bare.request, file.folder) }
   const asked = { ...askedOf(line, file.waves, flags), approves: true }
-  const { approved, error } = await performRound(asked, callerOf(line, file.waves))
-  if (error) throw userErrorOfRun(error, line.request, context.signal)
+  const { approved, ...outcome } = await performRound(asked, callerOf(line, file.waves))
+  exitWith(outcome, line.request, context.signal)
   const { round, roundStart, contexts = [], setAside, weakenings } = approved ?? {}
   const { change } = line.request.options
   await output.result(

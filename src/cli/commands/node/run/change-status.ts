@@ -4,13 +4,11 @@ import type { Node } from '../../../../api/builtin/node.ts'
 import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
-import { accountOf } from '../../../../core/maintain/account.ts'
 import { type NodeStanding, ownSelectors, standingsOf } from '../../../../core/maintain/change-standing.ts'
-import { changeOf, isSameChange, type RunRecord } from '../../../../core/maintain/record.ts'
+import type { RunRecord } from '../../../../core/maintain/record.ts'
 import { isInSelection } from '../../../../core/maintain/retired-nodes.ts'
-import { listNodesFor } from '../../../../runs/history-store.ts'
+import { readChange } from '../../../../runs/history-store.ts'
 import { observePresence } from '../../../../runs/run-lock.ts'
-import { readRun } from '../../../../runs/run-store.ts'
 import { type CommandContext, type CommandInput, durationOption } from '../../../define-command.ts'
 import { describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { scopeOf } from '../../../nodes/rollout-options.ts'
@@ -36,19 +34,12 @@ async function readStandings(
   change: string,
 ): Promise<NodeStanding[]> {
   const olderThanMs = durationOption(input, 'olderThan')
-  const all = await listNodesFor(cluster.client, change, (text) => output.note(`kobe: ${text}`))
+  const isWorking = async () => (await observePresence(cluster.client, { ...cluster, signal })).live !== undefined
+  const warn = (text: string): void => output.note(`kobe: ${text}`)
+  const { nodes: all, now, account } = await readChange(cluster, change, isWorking, warn)
   const selection = ownSelectors(scopeOf(input), {})
   requireSelected(selection, all)
-  const stored = await readRun(cluster.client, all)
-  const now = cluster.clock.now()
-  const record = [stored?.record, stored?.waiting?.record].find(
-    (one) => one && !one.options.retirement && isSameChange(changeOf(one.options), change),
-  )
-  const isAlive =
-    record &&
-    record === stored?.record &&
-    (await observePresence(cluster.client, { ...cluster, signal })).live !== undefined
-  const unfinished = record ? accountOf(record, { nodes: all, now, isAlive: isAlive === true }).nodes : []
+  const unfinished = account?.isRetirement === false ? account.nodes : []
   return standingsOf(all, { change, selection, since: olderThanMs && now - olderThanMs, unfinished, now }).sort(
     (a, b) => compareNaturally(a.name, b.name),
   )

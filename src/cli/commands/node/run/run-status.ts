@@ -18,7 +18,7 @@ import type { RunLife, RunState } from '../../../../core/maintain/run-life.ts'
 import { renderOperation } from '../../../../core/maintain/run-objects.ts'
 import { isAhead } from '../../../../core/maintain/stored-times.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
-import { isKubeError } from '../../../../kube/errors.ts'
+import { ifKubeError } from '../../../../kube/errors.ts'
 import { clusterWords } from '../../../../runs/cordoned-nodes.ts'
 import { listNodes } from '../../../../runs/node-marks.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'
@@ -44,12 +44,8 @@ function describeLife({ life, record, writer }: RunState): string {
 
 /** Tells the user of `kobe node check` about a run, whose cordons explain some findings. That user may lack the rights to see it. */
 export async function noteRun(context: CommandContext, cluster: UserCluster): Promise<void> {
-  try {
-    const seen = await observeRun(context, cluster)
-    if (seen.writer !== undefined) context.output.note(`kobe: ${describeLife(seen)}`)
-  } catch (error) {
-    if (!isKubeError(error)) throw error
-  }
+  const seen = await observeRun(context, cluster).catch(ifKubeError())
+  if (seen?.writer !== undefined) context.output.note(`kobe: ${describeLife(seen)}`)
 }
 
 function runView(record: RunRecord, life: RunLife, cluster: UserCluster, nodes: readonly Node[]) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Account } from './account.ts'
+import { type EndOfRun, endingOfRun } from './ending.ts'
 import { RunError } from './maintain-request.ts'
-import { verdictOf } from './verdict.ts'
 
 const accountWith = (...nodes: Account['nodes']): Account => ({
   ...{
@@ -17,34 +17,34 @@ const accountWith = (...nodes: Account['nodes']): Account => ({
 })
 const DONE = accountWith({ node: 'a', outcome: 'Succeeded' })
 const account = accountWith(...DONE.nodes, { node: 'b', outcome: 'Blocked', isLeft: true, why: 'a pod must stay' })
-const finished = 1
+const hasProgress = true
 const error = (kind: RunError['kind'], advice = {}) => new RunError(kind, 'it ends', { why: 'the cause', ...advice })
-const BASE = { isScheduled: true, error: undefined, finished: 0, account: undefined }
+const BASE = { isScheduled: true }
 
-test.each<[string, Partial<Parameters<typeof verdictOf>[0]>, string, boolean, string?]>([
-  ['no node is left', { finished, account: DONE }, 'Succeeded', false],
+test.each<[string, EndOfRun, string, boolean, string?]>([
+  ['no node is left', { hasProgress, account: DONE }, 'Succeeded', false],
   [
     'the time ends after a node',
-    { finished, account, error: error('Postponed') },
+    { hasProgress, account, error: error('Postponed') },
     'Unfinished',
     false,
     '1 node to go. 1 of 2 nodes done. Blocked: b',
   ],
-  ["only Kobe's own node is left", { finished, account }, 'Unfinished', false],
+  ["only Kobe's own node is left", { hasProgress, account }, 'Unfinished', false],
   ['the time ends before any node', { account, error: error('Postponed') }, 'Blocked', true, 'b: a pod must stay'],
   ['a schedule leaves out its only node', { account, error: error('Failed') }, 'Blocked', true],
   ['a person does', { account, error: error('Failed'), isScheduled: false }, 'Failed', false, 'b: a pod must stay'],
-  ['a schedule leaves out one of two', { finished, account, error: error('Failed') }, 'Failed', false],
+  ['a schedule leaves out one of two', { hasProgress, account, error: error('Failed') }, 'Failed', false],
   [
     'a command fails',
-    { finished, account, error: error('Failed'), operation: { hasSucceeded: false, details: 'a has failed' } },
+    { hasProgress, account, error: error('Failed'), hasStopped: true, operation: { details: 'a has failed' } },
     'Failed',
     false,
     'a has failed. 1 of 2 nodes done. Blocked: b',
   ],
   [
     'only a drain is blocked',
-    { account, error: error('Failed'), operation: { hasSucceeded: false, details: '' } },
+    { account, error: error('Failed'), hasStopped: true, operation: { details: '' } },
     'Blocked',
     true,
   ],
@@ -53,10 +53,10 @@ test.each<[string, Partial<Parameters<typeof verdictOf>[0]>, string, boolean, st
   ['another change is unfinished', { error: error('Refused', { waitsFor: 'OtherChange' }) }, 'Blocked', true],
   ['a person is refused', { error: error('Refused'), isScheduled: false }, 'Refused', false],
 ])('the verdict if %s', (_name, end, ...[event, isUrgent, words = '']) => {
-  const { message = '', ...verdict } = verdictOf({ ...BASE, ...end })
-  expect([verdict.event, verdict.urgent === true, message]).toEqual([event, isUrgent, expect.stringContaining(words)])
+  const { message = '', ...verdict } = endingOfRun({ ...BASE, ...end })
+  expect([verdict.verdict, verdict.urgent === true, message]).toEqual([event, isUrgent, expect.stringContaining(words)])
 })
 
 test("a refusal does not pass on the output of the user's commands", () => {
-  expect(verdictOf({ ...BASE, error: error('Refused', { quotesOutput: true }) }).message).toBe('it ends')
+  expect(endingOfRun({ ...BASE, error: error('Refused', { quotesOutput: true }) }).message).toBe('it ends')
 })
