@@ -85,15 +85,15 @@ function commandLines(command: string, width: number): string[] {
 }
 
 function report(error: UserError, format: OutputFormat, stderr: Sink): number {
+  const { message, why, fix, run = '', otherwise, exitCode } = error
   if (format === 'json') {
-    const { message, why, fix, run, exitCode } = error
-    stderr.write(jsonLine({ error: message, why, fix, run, exitCode }))
+    stderr.write(jsonLine({ error: message, why, fix, run: error.run, otherwise, exitCode }))
     return exitCode
   }
-  stderr.write(
-    renderNote([...errorLines(error), ...commandLines(error.run ?? '', columnsOf(stderr, format))], stderr, format),
-  )
-  return error.exitCode
+  const width = columnsOf(stderr, format)
+  const second = otherwise ? [`  or ${otherwise.fix}:`, ...commandLines(otherwise.run, width)] : []
+  stderr.write(renderNote([...errorLines(error), ...commandLines(run, width), ...second], stderr, format))
+  return exitCode
 }
 
 export function errorLines({ message, why, fix }: Pick<UserError, 'message' | 'why' | 'fix'>): readonly string[] {

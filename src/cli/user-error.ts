@@ -66,6 +66,8 @@ interface UserErrorOptions {
   readonly fix?: string | undefined
   /** A command line that follows the advice. It is printed on a line of its own, and never wrapped. */
   readonly run?: string | undefined
+  /** A second way on, and its command line. */
+  readonly otherwise?: Readonly<Record<'fix' | 'run', string>> | undefined
   readonly exitCode?: ExitCode
   readonly code?: UserErrorCode | undefined
   readonly cause?: unknown
@@ -76,6 +78,7 @@ export class UserError extends Error {
   readonly why: string | undefined
   readonly fix: string | undefined
   readonly run: string | undefined
+  readonly otherwise: UserErrorOptions['otherwise']
   readonly exitCode: ExitCode
   readonly code: UserErrorCode | undefined
 
@@ -84,6 +87,7 @@ export class UserError extends Error {
     this.why = options.why
     this.fix = options.fix
     this.run = options.run
+    this.otherwise = options.otherwise
     this.code = options.code
     this.exitCode = options.exitCode ?? EXIT.failure
   }

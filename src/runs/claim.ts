@@ -2,6 +2,7 @@
 
 import type { Node } from '../api/builtin/node.ts'
 import { hasReadyCondition } from '../api/node-facts.ts'
+import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { accountOf } from '../core/maintain/account.ts'
 import { outdatedNodes } from '../core/maintain/changed-command.ts'
 import { completePlan } from '../core/maintain/complete-plan.ts'
@@ -13,14 +14,18 @@ import { unreleasedError } from '../core/maintain/run-error.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Run } from './follow-run.ts'
 import { keepHistory } from './history-store.ts'
-import { hasTraces, listNodes, releaseNodes, reopenNodes, takeOverCordons } from './node-marks.ts'
+import { hasTraces, isOperatorAtWork, listNodes, releaseNodes, reopenNodes, takeOverCordons } from './node-marks.ts'
 import { markBegun } from './rounds/mark-store.ts'
 import { type Found, readRun } from './run-store.ts'
 import { haltOf, refuseFrozen, type Session, takeLock, withRetries } from './session.ts'
 
-export function requireAccepted({ refused }: RolloutPlan): void {
-  if (refused !== undefined)
-    throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
+/** Marks that no operator is working on are those of a run whose record is gone, and only an abort removes them. */
+export function requireAccepted({ refused }: RolloutPlan, nodes: readonly Node[], now: number): void {
+  if (refused === undefined) return
+  const areLeftovers =
+    refused.reason === NodeReason.ClusterBusy && nodes.some(hasTraces) && !isOperatorAtWork(nodes, now)
+  const more = areLeftovers ? ({ next: { abort: true } } as const) : {}
+  throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed', more)
 }
 
 type Claiming = Session & Found & Pick<Run, 'store' | 'checks' | 'runner'>
@@ -60,7 +65,7 @@ export async function claim(session: Claiming, plan: RolloutPlan, nodes: readonl
   const fresh = await listNodes(cluster.client)
   const overtaken = session.overtaken?.record
   const observed = { nodes: fresh, traced: fresh.filter(hasTraces), now: cluster.clock.now() }
-  requireAccepted(completePlan({ plan, request, record: store.record, overtaken, ...observed }))
+  requireAccepted(completePlan({ plan, request, record: store.record, overtaken, ...observed }), fresh, observed.now)
   caller.cancel.throwIfAborted()
   const halt = haltOf(session)
   if (halt !== undefined && !halt.spares?.length) throw halt.error

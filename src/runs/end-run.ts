@@ -124,7 +124,7 @@ export async function endRun(run: Run, ended: Ended | undefined): Promise<Conclu
   const lost = (cause = lock.trouble): Conclusion =>
     endingOfRun({
       ...facts,
-      error: lostError(store.record, lock.lost ? 'its lock' : 'the API server', lock.lost ?? cause),
+      error: lostError({ request, record: store.record }, lock.lost, cause),
     })
   const conclusion = lock.isHeld ? await cleanUp(run, ended, facts).catch(ifKubeError(lost)) : lost()
   const timeline = await runner.timeline()

@@ -4,11 +4,10 @@ import type { Node } from '../api/builtin/node.ts'
 import { isControlNode } from '../api/node-facts.ts'
 import { withFinishedNodes } from '../core/maintain/command-stage.ts'
 import { goesAhead, isOfChange, requireOneOfBoth, requireSettled } from '../core/maintain/going-ahead.ts'
-import { invalid, type MaintainRequest } from '../core/maintain/maintain-request.ts'
+import { invalid, isRepeatable, type MaintainRequest } from '../core/maintain/maintain-request.ts'
 import { nodesByName, suspectsOfRun } from '../core/maintain/node-changes.ts'
 import {
   asScheduledResume,
-  isRepeatable,
   otherProgramWarning,
   refuseOtherChange,
   refuseOtherCommand,

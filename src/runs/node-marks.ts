@@ -60,7 +60,7 @@ function markedUntil(node: Node, by: 'run' | 'operator'): number {
   return owner !== undefined && isMaintenanceOwner(owner) === (by === 'run') ? momentOf(owner.until, 0) : 0
 }
 
-const isOperatorAtWork = (nodes: readonly Node[], now: number): boolean =>
+export const isOperatorAtWork = (nodes: readonly Node[], now: number): boolean =>
   nodes.some((node) => markedUntil(node, 'operator') > now)
 
 /** Reports whether the node keeps its protection from autoscalers although no operation is running. */

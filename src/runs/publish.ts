@@ -11,7 +11,6 @@ import { changeOfRequest } from '../core/maintain/going-ahead.ts'
 import type { MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { scheduledOptions } from '../core/maintain/prepare.ts'
 import { RUN_OBJECT } from '../core/maintain/record.ts'
-import { fixInRound } from '../core/maintain/requests.ts'
 import { ifKubeError } from '../kube/errors.ts'
 import type { Caller, Conclusion, Outcome, RunCluster } from './caller.ts'
 import { readChange } from './history-store.ts'
@@ -83,19 +82,15 @@ export async function endRefused(session: Session, error: RunError): Promise<Con
 }
 
 export async function publish(session: Session, conclusion: Conclusion): Promise<Outcome> {
-  const { caller, request, cluster, notifier } = session
+  const { caller, request, notifier } = session
   const { operation, record, verdict } = conclusion
   caller.keepReport(conclusion)
   if (operation) notifier.observe(operation)
-  const remedy = request.inRound ? fixInRound(conclusion.remedy, cluster.context) : conclusion.remedy
-  const undelivered = await notifier.finish(
-    { ...conclusion, ...(remedy && { remedy }) },
-    {
-      run: record?.id ?? request.verb,
-      isIdle: operation === undefined && verdict === 'Succeeded',
-      endsBlock: notifier.hasReceivers && (await endsBlock(session, conclusion)),
-    },
-  )
+  const undelivered = await notifier.finish(conclusion, {
+    run: record?.id ?? request.verb,
+    isIdle: operation === undefined && verdict === 'Succeeded',
+    endsBlock: notifier.hasReceivers && (await endsBlock(session, conclusion)),
+  })
   await caller.showOutcome({ ...conclusion, undelivered })
   return conclusion
 }

@@ -157,7 +157,7 @@ async function planAndRun(session: Session, found: Found): Promise<Outcome> {
     await caller.showPlan({ plan: await planToShow(request, plan, checks), skipped }, store.record, runner.cluster)
     if (needsHealthyService(request, chosen)) await checks.requireHealthyService()
     if (request.isDryRun) return { refusesPlan: plan.refused !== undefined }
-    requireAccepted(plan)
+    requireAccepted(plan, nodes, cluster.clock.now())
     store.record = withBlockedNodes(withPart(store.record, await newPart(session)), plan)
     if (hasNothingToStart(request, plan))
       return await publish(session, await endWithoutOperation({ ...session, runner }, store.record, chosen, nodes))

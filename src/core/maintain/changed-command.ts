@@ -4,7 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import { someOf } from '../../base/some-of.ts'
 import { coversScripts, isSameCommand } from './command-digest.ts'
 import { hasSucceeded } from './command-stage.ts'
-import { type MaintainRequest, refusal } from './maintain-request.ts'
+import { howToRepeat, type MaintainRequest, type NextLine, refusal, resumeFlags } from './maintain-request.ts'
 import { suspectsOfRun } from './node-changes.ts'
 import { standingOf } from './receipts.ts'
 import { type CommandRecord, changeOf, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
@@ -98,6 +98,7 @@ export function refuseCorrectedChange(change: string, present: string, had: read
     `the command or its script has changed since ${change} was applied`,
     `${someOf(others.map(({ name }) => name))} had the former one, and a change is applied once to each node`,
     'add --retry-changed to give every node the present command, or restore the former one; nothing was changed',
+    { next: { retryChanged: true } },
   )
 }
 
@@ -112,12 +113,11 @@ export function withChangedRetried(request: MaintainRequest, record: RunRecord |
 
 export interface Repair {
   readonly advice: string
-  /** The options with which a resume follows the advice. */
-  readonly retries: readonly string[]
+  readonly next: NextLine
 }
 
 /** Returns how to run a corrected command on the suspect nodes, or on all changed nodes if nothing speaks for those. */
-export function repairOfNodes(record: RunRecord, suspects: readonly string[]): Repair {
+export function repairOfNodes(request: MaintainRequest, record: RunRecord, suspects: readonly string[]): Repair {
   const { commands, operation } = record
   const finished = [...commands].flatMap(([name, one]) => (isFinished(one) ? name : []))
   const others = suspects.length === 0 ? finished : nodesWithSameCommand(record, suspects)
@@ -129,13 +129,14 @@ export function repairOfNodes(record: RunRecord, suspects: readonly string[]): R
   const choices =
     suspects.length === 0
       ? [
-          `if the command is the cause, correct it and run it again on ${someOf(others)} with --resume --retry-changed`,
-          'otherwise repeat your command line with --resume',
+          `if the command is the cause, correct it and run it again on ${someOf(others)} with ${resumeFlags(request)} --retry-changed`,
+          `otherwise ${howToRepeat(request)}`,
         ]
       : [
-          `continue with --resume ${retries.join(' ')} and a corrected command`,
+          `continue with ${resumeFlags(request)} ${retries.join(' ')} and a corrected command`,
           ...(others.length === 0 ? [] : [`it has also run on ${someOf(others)}, ${aboutOthers}`]),
           'if you have repaired a node by hand or accept it as it is, use --assume-done in place of --retry',
         ]
-  return { advice: [...choices, 'or give up with --abort'].join('; '), retries }
+  const next = { resume: true, retry: suspects, ...(retriesAll && { retryChanged: true }) } as const
+  return { advice: [...choices, 'or give up with --abort'].join('; '), next }
 }

@@ -34,6 +34,6 @@ export function refuseEarlierSuspects(request: MaintainRequest, record: RunRecor
     `an earlier run has probably broken ${named(suspects)}`,
     'the same command would probably break the next node too',
     `run a corrected command with ${options} and without --scheduled, or repair and uncordon ${named(suspects)}`,
-    { nodes: suspects, resumes: false },
+    { skip: { nodes: suspects, resumes: false } },
   )
 }

@@ -46,7 +46,7 @@ export function requireSettled(
       `the change ${change} has probably broken ${named(suspects)}`,
       'moved pods could fail there, and this change would be blamed',
       fix,
-      { nodes: suspects, resumes: false },
+      { skip: { nodes: suspects, resumes: false } },
     )
   const unknown = [...schedule.commands].filter(([name, command]) => {
     const node = byName.get(name)
@@ -57,7 +57,7 @@ export function requireSettled(
       `a command of the change ${change} may still be running`,
       unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
       `check the node; then ${fix}`,
-      { nodes: unknown.map(([name]) => name), resumes: false },
+      { skip: { nodes: unknown.map(([name]) => name), resumes: false } },
     )
 }
 

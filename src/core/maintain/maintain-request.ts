@@ -2,7 +2,9 @@
 
 import { parseDuration } from '../../api/duration.ts'
 import { ASK_TIMEOUT } from '../../api/run-defaults.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { WeeklyWindow } from '../../api/v1alpha1/weekly-window.ts'
+import { asTyped } from '../../base/shell-quoted.ts'
 import type { RunCheck } from './checks.ts'
 import type { Scripts } from './command-digest.ts'
 import type { RunOptions, RunRecord } from './record.ts'
@@ -39,6 +41,7 @@ export interface MaintainRequest extends Resumption {
   /** Set if the run is that of one cluster in a round. */
   readonly inRound?: {
     readonly round: Round
+    readonly context: string
     readonly choosesNodes: boolean
     /** The nodes that get the command although they have had it. */
     readonly repeats?: readonly string[] | undefined
@@ -66,8 +69,19 @@ interface Advice {
   readonly isUnfinished?: boolean
   /** The workers without which the same request would get further, and whether it then has to resume the run. */
   readonly skip?: { readonly nodes: readonly string[]; readonly resumes: boolean } | undefined
-  /** The options with which a resume runs a corrected command on the nodes that need it. */
-  readonly retries?: readonly string[] | undefined
+  /** The line that finishes the nodes, once the cause is removed. */
+  readonly next?: NextLine | undefined
+  /** Set if the reason code of the error's ending is not exact enough. */
+  readonly reason?: string | undefined
+}
+
+/** A command line that follows an advice, as the options that it adds to the user's own. Without any, it is the same line. */
+export interface NextLine {
+  readonly resume?: true
+  readonly retry?: readonly string[]
+  readonly assumeDone?: readonly string[]
+  readonly retryChanged?: true
+  readonly abort?: true
 }
 
 type Refusal = 'Invalid' | 'Denied' | 'OutsideWindow' | 'Refused'
@@ -85,14 +99,32 @@ export class RunError extends Error {
   }
 }
 
-export const refusal = (message: string, why: string | undefined, fix: string, skip?: Advice['skip']): RunError =>
-  new RunError('Refused', message, { why, fix, skip })
+type More = Omit<Advice, 'why' | 'fix'>
 
-export const unfinished = (kind: RunError['kind'], message: string, why: string | undefined, fix: string): RunError =>
-  new RunError(kind, message, { why, fix, isUnfinished: true })
+export const refusal = (message: string, why: string | undefined, fix: string, more: More = {}): RunError =>
+  new RunError('Refused', message, { why, fix, ...more })
+
+export const unfinished = (
+  kind: RunError['kind'],
+  message: string,
+  why: string | undefined,
+  fix: string,
+  more: More = {},
+): RunError => new RunError(kind, message, { why, fix, isUnfinished: true, ...more })
 
 export const quotingRefusal = (message: string, why: string, fix: string, skip?: Advice['skip']): RunError =>
-  new RunError('Refused', message, { why, fix, skip, quotesOutput: true })
+  refusal(message, why, fix, { skip, quotesOutput: true })
+
+/** Whether the same command line starts a run and continues it. */
+export const isRepeatable = ({ isScheduled, options }: MaintainRequest): boolean =>
+  isScheduled || options.change !== undefined
+
+/** Returns the options that a decision about a single node needs. */
+export const resumeFlags = ({ inRound }: MaintainRequest): string =>
+  inRound ? `--context ${asTyped(inRound.context)} --resume` : '--resume'
+
+export const howToRepeat = (request: MaintainRequest): string =>
+  `repeat your command line${isRepeatable(request) ? '' : ' with --resume'}`
 
 /** Says why no further node gets the command. The nodes that it `spares` still do. */
 export interface Halt {
@@ -106,6 +138,7 @@ export const editedError = (script: string, fix = 'repeat your command line'): R
     `${script} has changed, so no further node was begun`,
     'the nodes before it have not tested the script as it is now',
     fix,
+    { reason: NodeReason.Superseded },
   )
 
 export const invalid = (message: string, fix: string): RunError => new RunError('Invalid', message, { fix })

@@ -18,7 +18,7 @@ import {
 import { commandsThatMayRun, describeOutcome, withFinishedNodes } from './command-stage.ts'
 import { acceptedSuspects } from './earlier-suspects.ts'
 import { isOfChange } from './going-ahead.ts'
-import { invalid, type MaintainRequest, refusal, unfinished } from './maintain-request.ts'
+import { invalid, isRepeatable, type MaintainRequest, refusal, resumeFlags, unfinished } from './maintain-request.ts'
 import { doubtedNodes, isSubjectOf, isSuspectOfRun } from './node-changes.ts'
 import {
   type CommandRecord,
@@ -72,10 +72,6 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: FoundRun |
 /** The digests of a named change can be compared across runs and clusters. Any other run has a salt of its own. */
 export const saltOf = ({ change, edition = 0 }: Partial<RunRecord['options']>, id: string): string =>
   change === undefined ? id : `${change.toLowerCase()}/${edition}`
-
-/** Whether the same command line starts a run and continues it. */
-export const isRepeatable = ({ isScheduled, options }: MaintainRequest): boolean =>
-  isScheduled || options.change !== undefined
 
 export const scheduledOptions = (request: MaintainRequest): Partial<RunRecord['options']> => ({
   ...(request.isScheduled && { scheduled: true }),
@@ -216,7 +212,9 @@ function refuseDeleted(record: RunRecord, nodes: readonly Node[]): void {
         'the command may be removing nodes, which is the job of `kobe node retire`',
         `wait until it has registered again, or go on without it with --assume-done ${name}`,
       ]
-  throw refusal(`the Node ${name} was deleted during its turn`, why, fix, { nodes: [name], resumes: true })
+  throw refusal(`the Node ${name} was deleted during its turn`, why, fix, {
+    next: { resume: true, assumeDone: [name] },
+  })
 }
 
 export function recordToResume(
@@ -247,33 +245,33 @@ export function recordToResume(
   const record = withCommandOf(request, resumed, circumstances)
   // A suspect node that passes its test would count as done, although it got other arguments.
   const isOutdated = isRepeatable(request) && nodesWithOtherCommand(record).length > 0
-  if (isOutdated || interruptedTest(record, nodes) === undefined) refuseBrokenNodes(record, nodes)
+  if (isOutdated || interruptedTest(record, nodes) === undefined) refuseBrokenNodes(request, record, nodes)
   if (record.options.retirement) refuseGrownPool(record, nodes)
   refuseDeleted(record, nodes)
   refuseRunningCommands(request, record, stored.writer)
   return record
 }
 
-function refuseBrokenNodes(record: RunRecord, nodes: readonly Node[]): void {
+function refuseBrokenNodes(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
   if (record.options.retirement) refuseSuspects(record, nodes)
   const suspects = doubtedNodes(record, nodes).filter(
     (name) => !isSkipped(record, name) && nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
   )
-  if (suspects.length > 0)
-    throw refusal(
-      `the command has probably broken ${named(suspects)}`,
-      'the same command would probably break the next node too',
-      repairOfNodes(record, suspects).advice,
-    )
+  if (suspects.length === 0) return
+  const { advice, next } = repairOfNodes(request, record, suspects)
+  const why = 'the same command would probably break the next node too'
+  throw refusal(`the command has probably broken ${named(suspects)}`, why, advice, { next })
 }
 
 function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writer: FoundRun['writer']): void {
   const unknown = commandsThatMayRun(record)
   if (unknown.length === 0) return
+  const nodes = unknown.map(([name]) => name)
+  const choices = nodes.map((name) => `--retry ${name} or --assume-done ${name}`).join(', and ')
   throw refusal(
     'a command of this run may still be running',
     unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
-    `check the node, and ${writer}; then add ${isRepeatable(request) ? '--resume with ' : ''}${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}`,
-    { nodes: unknown.map(([name]) => name), resumes: true },
+    `check the node, and ${writer}; then add ${isRepeatable(request) ? `${resumeFlags(request)} and ` : ''}${choices}`,
+    { next: { resume: true, retry: nodes }, skip: { nodes, resumes: true } },
   )
 }

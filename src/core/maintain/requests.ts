@@ -6,7 +6,6 @@
 import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { parseJson } from '../../base/parse-json.ts'
-import { asTyped } from '../../base/shell-quoted.ts'
 
 export interface RunRequest {
   /** A random ID, by which the run acknowledges the request. */
@@ -81,7 +80,3 @@ export function freezesToLift(freezes: readonly RunRequest[], { user, id, all }:
 
 /** The beginning of the reason with which a round pauses the run of one cluster. No `unfreeze` there ends such a pause. */
 export const HELD_BY_ROUND = 'by its round, because '
-
-/** Returns the advice of one cluster's run as the line of a file with waves has to follow it. */
-export const fixInRound = (fix: string | undefined, context: string): string | undefined =>
-  fix?.replace('--resume', `--context ${asTyped(context)} --resume`)

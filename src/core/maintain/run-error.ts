@@ -9,11 +9,19 @@ import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { type Account, doneNodes, leftNodes, suspectsOf } from './account.ts'
 import { type Repair, repairOfNodes } from './changed-command.ts'
-import { describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
+import { commandsThatMayRun, describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
 import { failedTurns } from './failures.ts'
-import { type Halt, type MaintainRequest, RunError, unfinished } from './maintain-request.ts'
+import {
+  type Halt,
+  howToRepeat,
+  isRepeatable,
+  type MaintainRequest,
+  type NextLine,
+  RunError,
+  resumeFlags,
+  unfinished,
+} from './maintain-request.ts'
 import { nodesDownAgain } from './node-changes.ts'
-import { isRepeatable } from './prepare.ts'
 import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from './record.ts'
 import { describeRequest, type RunRequests } from './requests.ts'
 import { howToReplaceSuspects } from './retirement-checks.ts'
@@ -55,29 +63,34 @@ function howToGoOn(end: Released): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
   const leftOut = record.operation?.result?.leftOut?.filter(({ reason }) => reason !== NodeReason.WindowClosed) ?? []
   const notBack = nodesNotBack(end)
+  const also = isRepeatable(request) ? `${resumeFlags(request)} and ` : ''
   const choices = unfinishedCommands(record).map(([name, command]) => {
-    const flags = `--retry ${name} or --assume-done ${name}`
+    const flags = `${also}--retry ${name} or --assume-done ${name}`
     if (leftOut.some((one) => one.name === name)) return `${name} stays cordoned until a run that can take it`
     if (command.vanished) return `that goes on without ${name}`
     if (mayStillRun(command)) return `${name} also needs ${flags}`
-    if (notBack.includes(name)) return `that waits for ${name} again, unless you add --skip ${name}`
+    if (notBack.includes(name)) return `that waits for ${name} again, unless you add ${also}--skip ${name}`
     return hasSucceeded(command)
       ? `that waits for ${name} again, unless you add ${flags}`
-      : `that runs it again for ${name}, unless you add --assume-done ${name}`
+      : `that runs it again for ${name}, unless you add ${also}--assume-done ${name}`
   })
-  const repeat = `repeat your command line${isRepeatable(request) && choices.length === 0 ? '' : ' with --resume'}`
-  return [repeat, ...choices, 'or give up with --abort'].join('; ')
+  return [howToRepeat(request), ...choices, 'or give up with --abort'].join('; ')
+}
+
+function nextLineOf({ request, record }: Pick<Released, 'request' | 'record'>): NextLine {
+  const retry = commandsThatMayRun(record).map(([name]) => name)
+  return retry.length > 0 || !isRepeatable(request) ? { resume: true, retry } : {}
 }
 
 /** Returns how to repair the changed nodes, if some are suspect, or a service check has failed after the command has run. */
-function repairOf({ record, nodes, account, resumable, ended }: Released): Repair | undefined {
+function repairOf({ request, record, nodes, account, resumable, ended }: Released): Repair | undefined {
   if (!resumable || record.options.retirement) return undefined
   const patched = suspectsOf(record, nodes).filter(
     (name) => isFinished(record.commands.get(name)) && !isSkipped(record, name),
   )
   const isAfterCommands = doneNodes(account).length > 0 && unfinishedCommands(record).length === 0
   const isLateFailure = ended?.reason === NodeReason.HealthCheckFailing && isAfterCommands
-  return patched.length > 0 || isLateFailure ? repairOfNodes(record, patched) : undefined
+  return patched.length > 0 || isLateFailure ? repairOfNodes(request, record, patched) : undefined
 }
 
 function remedyOf(end: Released): string {
@@ -130,9 +143,10 @@ function nodesInTheWay({ record, blocked, ended, nodes }: Released): string[] {
 function failure(end: Released): RunError {
   const { ended, why, resumable } = end
   const message = ended?.reason === NodeReason.SetAside ? 'the run has set nodes aside' : 'the run has failed'
-  const retries = repairOf(end)?.retries
-  const skip = retries ? undefined : { nodes: nodesInTheWay(end), resumes: resumable }
-  return new RunError('Failed', message, { why, fix: remedyOf(end), retries, skip, isUnfinished: resumable })
+  const repair = repairOf(end)
+  const next = repair?.next ?? (resumable ? nextLineOf(end) : undefined)
+  const skip = repair ? undefined : { nodes: nodesInTheWay(end), resumes: resumable }
+  return new RunError('Failed', message, { why, fix: remedyOf(end), next, skip, isUnfinished: resumable })
 }
 
 /** Failed nodes go last, so a night may end before their turn. It must not pass for a sound one. */
@@ -143,7 +157,10 @@ function postponement(end: Released): RunError {
   const freezes = end.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`)
   const why = [...describeCauses(failed.slice(0, MAX_NAMED_NODES)), ...freezes].join('; ') || undefined
   const message = `${cause}, with ${plural(left.length, 'node')} to go`
-  return unfinished(failed.length > 0 ? 'Failed' : 'Postponed', message, why, howToGoOn(end))
+  return unfinished(failed.length > 0 ? 'Failed' : 'Postponed', message, why, howToGoOn(end), {
+    next: nextLineOf(end),
+    reason: NodeReason.WindowClosed,
+  })
 }
 
 function interruption(end: Released): RunError {
@@ -158,7 +175,8 @@ function interruption(end: Released): RunError {
   const why = end.why ?? (last && `its last state was: ${withoutCodes(last)}`)
   const nextNight = request.isScheduled ? '; the next night goes on, unless `kobe node freeze` holds it' : ''
   const what = requests.cancel ? `cancelled ${describeRequest(requests.cancel)}` : 'interrupted'
-  return new RunError('Interrupted', `the run was ${what}`, { why, fix: remedyOf(end) + nextNight, isUnfinished })
+  const next = isUnfinished ? (repairOf(end)?.next ?? nextLineOf(end)) : undefined
+  return new RunError('Interrupted', `the run was ${what}`, { why, fix: remedyOf(end) + nextNight, isUnfinished, next })
 }
 
 /** Returns the error for the nodes that are left. A schedule may run in the cluster, and then on another node each time, so its own node is none. */
@@ -179,14 +197,23 @@ export function unreleasedError({ request, unreleased }: Pick<Released, 'request
     message,
     unreleased[0]?.why,
     `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`${line}\``,
+    { reason: NodeReason.NodeWriteRefused },
   )
 }
 
 /** The error lists the outcomes of the unfinished commands, because the record in the cluster may not have them. */
-export function lostError(record: RunRecord, what: 'the API server' | 'its lock', cause: string | undefined): RunError {
-  const outcomes = unfinishedCommands(record).map(([name, one]) => `${name} was left cordoned: ${describeOutcome(one)}`)
-  const fix = 'unless somebody else has taken over, repeat your command line with --resume, or give up with --abort'
-  return unfinished('Lost', `the run has lost ${what}, and could not clean up`, [cause, ...outcomes].join('; '), fix)
+export function lostError(
+  run: Pick<Released, 'request' | 'record'>,
+  ofLock: string | undefined,
+  ofServer: string | undefined,
+): RunError {
+  const outcomes = unfinishedCommands(run.record).map(
+    ([name, one]) => `${name} was left cordoned: ${describeOutcome(one)}`,
+  )
+  const message = `the run has lost ${ofLock ? 'its lock' : 'the API server'}, and could not clean up`
+  const fix = `unless somebody else has taken over, ${howToRepeat(run.request)}, or give up with --abort`
+  const reason = ofLock && NodeReason.ClusterBusy
+  return unfinished('Lost', message, [ofLock ?? ofServer, ...outcomes].join('; '), fix, { reason })
 }
 
 export function errorOfRun(end: Released): RunError | undefined {

@@ -7,12 +7,13 @@ import { type MaintainRequest, RunError } from '../../core/maintain/maintain-req
 import { newRejection, rejectionOf } from '../../core/maintain/rounds/decisions.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
 import { laterWavesOf, latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
+import { hasTraces } from '../node-marks.ts'
 import { askUser } from '../require-rights.ts'
 import { notify } from './end-round.ts'
 import type { RoundOutcome } from './round-caller.ts'
 import { decisionsIn, markIn, RoundJudge } from './round-judge.ts'
 import { readRows } from './round-status.ts'
-import { marksIn, refreshAll, runIn, type Venue } from './venue.ts'
+import { awaitNodes, marksIn, refreshAll, runIn, type Venue } from './venue.ts'
 
 type Ended = NonNullable<RoundMark['ended']>
 
@@ -107,7 +108,11 @@ export async function abortRound(venue: Venue): Promise<RoundOutcome> {
   const inScope = watches.filter(({ context }) => context === (only ?? context))
   const open = only === undefined ? openRound(marksIn(venue)) : undefined
   const judge = open && !request.isDryRun ? new RoundJudge(asked, watches, open, 'Stores') : undefined
-  const withRun = inScope.filter(({ reading }) => reading?.record)
+  await awaitNodes(venue)
+  // The nodes keep the marks of a run whose record was deleted.
+  const withRun = inScope.filter(
+    ({ reading, objects }) => reading?.record || (reading?.hasRun === false && objects.nodes?.some(hasTraces)),
+  )
   if (!request.isDryRun && (open || withRun.length > 0)) await caller.confirm('abort')
   // The round ends first, so that a process which is waiting starts no run between two of the aborts.
   if (judge) await rejectAndEnd(venue, judge)

@@ -31,6 +31,8 @@ export interface Reading extends Stored {
   /** The process that is at work there, and whether it works on another change. */
   readonly live: string | undefined
   readonly isBusyOtherwise: boolean
+  /** Whether the cluster has the record of any run. */
+  readonly hasRun: boolean
   /** The change's unfinished run, without the entries that finished nodes keep, and why it has stopped. */
   readonly record: RunRecord | undefined
   readonly failure: string | undefined
@@ -51,6 +53,7 @@ async function readCluster(cluster: RunCluster, request: MaintainRequest, signal
     freeze,
     live,
     isBusyOtherwise: live !== undefined && (record === undefined || record !== run?.record),
+    hasRun: run !== undefined,
     record,
     failure: record && isStopped ? failureOfRun(record) : undefined,
   }

@@ -6,7 +6,6 @@ import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { describeError, type Ending, endingOf } from '../../core/maintain/ending.ts'
 import { RunError, unfinished } from '../../core/maintain/maintain-request.ts'
-import { fixInRound } from '../../core/maintain/requests.ts'
 import type { Wait } from '../../core/maintain/rounds/plan-round.ts'
 import { RunNotifier } from '../run-notifier.ts'
 import type { Session } from '../session.ts'
@@ -74,7 +73,7 @@ function describeHeld(rows: readonly ClusterRow[], { isDone }: RoundStop): strin
 }
 
 function endingOfRound({ asked }: Venue, end: RoundStop, rows: readonly ClusterRow[]): Ending {
-  const { wait: { kind } = {}, finished, failedIn } = end
+  const { wait: { kind } = {}, finished } = end
   const hasProgress = kind === 'Bake' || kind === 'Approval' || (!!finished && kind !== 'Trouble' && kind !== 'Silence')
   const ending = endingOf({ ...asked.request, ...end, hasProgress, error: errorOf(end, rows) })
   const { error } = ending
@@ -82,7 +81,7 @@ function endingOfRound({ asked }: Venue, end: RoundStop, rows: readonly ClusterR
     ...ending,
     reason: error ? NodeReason.PreflightFailed : NodeReason.Healthy,
     message: [...causesOf(error, end), ...describeHeld(rows, end), ...rows.map(describeRow)].join('. '),
-    remedy: failedIn === undefined ? error?.advice.fix : fixInRound(error?.advice.fix, failedIn),
+    remedy: error?.advice.fix,
   })
 }
 

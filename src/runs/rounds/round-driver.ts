@@ -28,7 +28,7 @@ import { runIn, sameClusterError } from './venue.ts'
 export function requestIn(
   request: MaintainRequest,
   { round, decisions }: Pick<RoundJudge, 'round' | 'decisions'>,
-  { objects, reading }: ClusterWatch,
+  { context, objects, reading }: ClusterWatch,
   { needsProof, choosesNodes }: Omit<Start, 'context'>,
 ): MaintainRequest {
   const released = decisions.rejections.filter((one) => one.released)
@@ -40,7 +40,12 @@ export function requestIn(
   return {
     ...request,
     options: { ...request.options, ...skip, round: number, edition, roundStart, needsProof },
-    inRound: { round, choosesNodes, repeats: hasReached(reading?.mark, round) ? reading?.mark?.repeats : undefined },
+    inRound: {
+      round,
+      context,
+      choosesNodes,
+      repeats: hasReached(reading?.mark, round) ? reading?.mark?.repeats : undefined,
+    },
   }
 }
 

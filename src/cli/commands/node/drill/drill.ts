@@ -200,6 +200,12 @@ async function restartWorkers(
     // The usual advice to resume, or to retry with `--node`, is replaced. A drill must always start over, because its
     // record of requests has to cover the whole rollout.
     const fix = `${context.signal.aborted ? '' : 'remove the cause, '}clean up with \`kobe node maintain --abort --yes\`, and run the drill again`
-    return new UserError(error.message, { ...error, fix, cause: error })
+    return new UserError(error.message, {
+      why: error.why,
+      exitCode: error.exitCode,
+      code: error.code,
+      fix,
+      cause: error,
+    })
   }
 }

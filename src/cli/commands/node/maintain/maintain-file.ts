@@ -12,7 +12,7 @@ import { OF_ONE_CLUSTER } from './file-keys.ts'
 import { prepareRequest, runRequest } from './maintain.ts'
 import { readReceivers } from './notify.ts'
 import { parseRequest, type TypedRequest, withScripts } from './request.ts'
-import { askedOf, callerOf, type Line, lineIn } from './round-line.ts'
+import { askedOf, callerOf, type Line } from './round-line.ts'
 import { warnWithoutPlaceholder } from './show-plan.ts'
 import { printRoundResult } from './show-round.ts'
 import { exitWith } from './way-out.ts'
@@ -82,5 +82,5 @@ async function runRound(line: Line, waves: readonly Wave[], flags: CommandInput)
   await printRoundResult(context, request, outcome)
   const { failedIn, runError } = outcome
   if (runError) context.output.note(`kobe: ${[runError.message, runError.advice.why ?? []].flat().join(': ')}`)
-  return exitWith(outcome, failedIn === undefined ? request : lineIn(line, failedIn).request, context.signal, failedIn)
+  return exitWith(outcome, { ...line, failedIn })
 }

@@ -86,7 +86,8 @@ export async function runRequest(
   caller.say('Info', describeCluster(terminal.cluster))
   try {
     const outcome = await performRun(request, cluster, caller)
-    return exitWith(outcome, request, caller.kill.aborted ? caller.kill : context.signal)
+    const signal = caller.kill.aborted ? caller.kill : context.signal
+    return exitWith(outcome, { context: { ...context, signal }, request })
   } catch (error) {
     throw clusterError(terminal.cluster, error, GRANT_RIGHTS)
   } finally {

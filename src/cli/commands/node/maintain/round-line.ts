@@ -21,14 +21,6 @@ export interface Line {
   readonly receivers: Caller['receivers']
 }
 
-/** Returns the line as if the user had named this cluster, which is how the advice of its run has to read. */
-export function lineIn({ input, request }: Line, name: string): Pick<Line, 'input' | 'request'> {
-  const own = { ...input, options: { ...input.options, context: name } }
-  const { flags = input, folder = '' } = request.file ?? {}
-  const file = { folder, flags: { ...flags, options: { ...flags.options, context: name } } }
-  return { input: own, request: { ...request, file, clusterOptions: clusterOptionsOf(own) } }
-}
-
 export function callerOf(line: Line, waves: readonly Wave[]): RoundCaller {
   const { context, request, receivers } = line
   const { output } = context
@@ -39,13 +31,14 @@ export function callerOf(line: Line, waves: readonly Wave[]): RoundCaller {
     say: (kind, text) =>
       kind === 'Warning' ? output.note(`kobe: ${text}`) : (isText(context) ? output.line : output.hint)(text),
     async connect(name) {
-      const own = lineIn(line, name)
+      const input = { ...line.input, options: { ...line.input.options, context: name } }
+      const own = { ...request, clusterOptions: clusterOptionsOf(input) }
       const ofCluster = contextFor(
         context,
         name,
         (value) => context.format === 'json' && output.event({ event: 'result', ...(value as object), context: name }),
       )
-      const { terminal, ...connection } = await connect(ofCluster, own.input, own.request, receivers)
+      const { terminal, ...connection } = await connect(ofCluster, input, own, receivers)
       // The round has shown the plan. A file that cannot be written must still refuse the run before a node is drained.
       const showPlan = async (): Promise<void> => terminal.commandCluster.open(request.command).close()
       return { ...connection, caller: { ...connection.caller, showPlan } }

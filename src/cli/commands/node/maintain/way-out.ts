@@ -1,85 +1,81 @@
-/** Turns the error of a run into that of its command, with an exit code and a command line that can be run. */
+/** Turns the ending of a run into that of its command, with the command lines that follow its advice. */
 
+import { existsSync } from 'node:fs'
+import { format, parse, resolve } from 'node:path'
 import { asTyped } from '../../../../base/shell-quoted.ts'
-import { optionOf } from '../../../../core/maintain/checks.ts'
-import { fixInRound } from '../../../../core/maintain/requests.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import type { NextLine, RunError } from '../../../../core/maintain/maintain-request.ts'
 import type { Outcome } from '../../../../runs/caller.ts'
+import type { CommandContext } from '../../../define-command.ts'
 import { interruptCode } from '../../../interrupt.ts'
 import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
 import { type TypedRequest, wordsOf } from './request.ts'
 
-/**
- * Returns a check's words as one option value. Kobe splits that value without a shell, so only spaces, quotes,
- * backslashes and a shell's operators need quoting. Double quotes are used because the whole value is printed inside single ones.
- */
-const asOptionValue = (words: readonly string[]): string =>
-  words.map((word) => (/^(?![|&;<>]+$)[^\s'"\\]+$/.test(word) ? word : `"${word.replace(/["\\]/g, '\\$&')}"`)).join(' ')
-
-/**
- * Returns the command line that resumes the run with these options. Kobe stores neither the command nor the checks, so
- * the line repeats them. The run remembers its other options.
- */
-function retryLine(request: TypedRequest, retries: readonly string[]): string {
-  if (request.file) return lineWith(request, { resume: true }, retries)
-  const words = [
-    ...request.clusterOptions,
-    ...wordsOf([['change', request.options.change]]),
-    '--resume',
-    ...retries,
-    ...request.checks.flatMap((check) => [optionOf(check), asOptionValue(check.command)]),
-    ...wordsOf([['notify', request.given.notify]]),
-    ...(request.reportFile === undefined ? [] : ['--report', request.reportFile]),
-    ...(request.given.yes ? ['--yes'] : []),
-  ]
-  return ['kobe node maintain', ...[...words, '--', ...request.command].map(asTyped)].join(' ')
+/** The command line that has ended. `failedIn` is set if the error is that of one cluster's run in a round. */
+interface EndedLine {
+  readonly context: Pick<CommandContext, 'cwd' | 'signal'>
+  readonly request: TypedRequest
+  readonly failedIn?: string | undefined
 }
 
-/** The options that decide about single nodes or files once, so that the next command line must not repeat them. */
-const SPENT: readonly string[] = ['retry', 'retryChanged', 'assumeDone', 'report']
+/** The options that decide about single nodes once, so that the next command line must not repeat them. */
+const SPENT: readonly string[] = ['retry', 'retryChanged', 'assumeDone', 'acceptDamage']
+const OF_ABORT: readonly string[] = ['file', 'kubeconfig', 'context', 'change', 'yes', 'output', 'abort']
+
+/** A resume overwrites no report, so it gets the next free name, such as `report-2.md`. */
+function nextReport({ context, request: { reportFile } }: EndedLine): string | undefined {
+  if (reportFile === undefined) return undefined
+  const { dir, name, ext } = parse(reportFile)
+  for (let file = reportFile, number = 2; ; number++) {
+    if (!existsSync(resolve(context.cwd, file))) return file
+    file = format({ dir, name: `${name.replace(/-\d{1,2}$/, '')}-${number}`, ext })
+  }
+}
 
 /** Returns the user's command line with more options. The options of a file stay in the file, so that its gate holds for that line too. */
-function lineWith(
-  request: TypedRequest,
-  more: TypedRequest['given'],
-  added: readonly string[] = [],
-  spent = SPENT,
-): string {
+function lineWith(line: EndedLine, more: NextLine & { skip?: readonly string[] }, spent: readonly string[]): string {
+  const { request, failedIn } = line
   const { options, rest } = request.file?.flags ?? { options: request.given, rest: request.command }
-  const words = wordsOf(Object.entries({ ...options, ...more }).filter(([name]) => !spent.includes(name)))
-  const all = [...words, ...added, ...(rest.length > 0 ? ['--', ...rest] : [])]
-  return [`kobe node ${request.verb}`, ...all.map(asTyped)].join(' ')
+  const own = Object.fromEntries(Object.entries(options).filter(([name]) => !spent.includes(name)))
+  const context = failedIn !== undefined && Object.keys(more).length > 0 && { context: failedIn }
+  const report = (more.resume || options.resume) && { report: nextReport(line) }
+  const all = Object.entries({ ...own, ...context, ...more, ...report })
+  const words = more.abort
+    ? wordsOf(all.filter(([name]) => OF_ABORT.includes(name)))
+    : [...wordsOf(all), ...(rest.length > 0 ? ['--', ...rest] : [])]
+  return [`kobe node ${request.verb}`, ...words.map(asTyped)].join(' ')
 }
 
-function skipLine(request: TypedRequest, nodes: readonly string[], resumes: boolean): string {
-  const skip = [...(request.options.skip ?? []), ...nodes]
-  return lineWith(
-    request,
-    { ...(resumes && !request.given.scheduled && { resume: true }), skip },
-    [],
-    resumes ? SPENT : [],
+/** The first line finishes the nodes. It is left out if it is the same line, and there is no other. */
+function linesOf(
+  line: EndedLine,
+  { kind, advice: { next = {}, skip } }: RunError,
+): Pick<UserError, 'run' | 'otherwise'> {
+  const { request, failedIn } = line
+  // A run that was refused has not acted on the user's decisions.
+  const spent = kind === 'Refused' ? [] : SPENT
+  const merged = kind === 'Refused' && next.retry ? { ...next, retry: [...request.retry, ...next.retry] } : next
+  const run = lineWith(line, merged, spent)
+  if (!skip?.nodes.length) return { run: Object.keys(next).length > 0 ? run : undefined, otherwise: undefined }
+  const resume = skip.resumes && !request.given.scheduled && ({ resume: true } as const)
+  const without = lineWith(
+    line,
+    { ...resume, skip: [...(request.options.skip ?? []), ...skip.nodes] },
+    skip.resumes ? SPENT : spent,
   )
+  const opens = failedIn === undefined ? '' : ', which lets later waves get the command'
+  return { run, otherwise: { fix: `to go on without ${someOf(skip.nodes)}${opens}`, run: without } }
 }
 
-/**
- * Returns the exit code of an outcome without an error, and throws the error of any other. `signal` is the one that has
- * interrupted the run, if any has. `cluster` is set if the run is one of several in a round.
- */
-export function exitWith(
-  { error, exitCode = 0, refusesPlan }: Outcome,
-  request: TypedRequest,
-  signal: AbortSignal,
-  cluster?: string,
-): ExitCode {
+/** Returns the exit code of an outcome without an error, and throws the error of any other. */
+export function exitWith({ error, exitCode = 0, refusesPlan }: Outcome, line: EndedLine): ExitCode {
   if (error === undefined) return refusesPlan ? EXIT.refused : EXIT.ok
-  const { kind, message, advice } = error
-  const { why, fix, isUnfinished, retries, skip } = advice
-  const without = skip?.nodes.length ? skipLine(request, skip.nodes, skip.resumes) : undefined
-  const own = without ? `${fix}; the following line goes on without the nodes that are in the way` : fix
-  throw new UserError(cluster === undefined ? message : `${cluster}: ${message}`, {
+  const { why, fix, isUnfinished } = error.advice
+  throw new UserError([line.failedIn ?? [], error.message].flat().join(': '), {
     why,
-    fix: cluster === undefined ? own : fixInRound(own, cluster),
-    run: retries ? retryLine(request, retries) : without,
+    fix,
+    ...linesOf(line, error),
     code: isUnfinished ? 'UnfinishedRun' : undefined,
-    exitCode: kind === 'Interrupted' ? interruptCode(signal) : exitCode,
+    exitCode: error.kind === 'Interrupted' ? interruptCode(line.context.signal) : exitCode,
   })
 }

@@ -19,7 +19,7 @@ export async function approveRound(context: CommandContext, flags: CommandInput)
   const line = { ...bare, request: withScripts(bare.request, file.folder) }
   const asked = { ...askedOf(line, file.waves, flags), approves: true }
   const { approved, ...outcome } = await performRound(asked, callerOf(line, file.waves))
-  exitWith(outcome, line.request, context.signal)
+  exitWith(outcome, line)
   const { round, roundStart, contexts = [], setAside, weakenings } = approved ?? {}
   const { change } = line.request.options
   await output.result(
