@@ -29,6 +29,8 @@ export interface NodeAccount {
   readonly why?: string
   /** The reason code with which the node was left out. */
   readonly reason?: string
+  /** Set if it waits for a Job: since when, whatever the pod, and whether that is longer than `--job-timeout`. */
+  readonly jobWait?: { readonly since: string; readonly isOverdue: boolean }
   /** When its command ended. */
   readonly time?: string
 }

@@ -2,9 +2,10 @@
 
 import type { Node } from '../api/builtin/node.ts'
 import { deletePlaceholders } from '../controllers/node-operation/placeholders.ts'
-import { accountOf } from '../core/maintain/account.ts'
+import { type Account, accountOf, describeAccount } from '../core/maintain/account.ts'
 import { nodesWithSameCommand } from '../core/maintain/changed-command.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../core/maintain/command-stage.ts'
+import { abortedEnding } from '../core/maintain/ending.ts'
 import { invalid } from '../core/maintain/maintain-request.ts'
 import { describeDownAgain, nodesDownAgain, suspectsOfRun } from '../core/maintain/node-changes.ts'
 import { withPart } from '../core/maintain/parts.ts'
@@ -18,7 +19,7 @@ import { watchedBy } from '../core/maintain/unsettled-change.ts'
 import { sameStatus } from '../core/status-equality.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { leaderClient } from '../kube/election/leader-client.ts'
-import type { Leftovers, Outcome } from './caller.ts'
+import type { Conclusion, Leftovers } from './caller.ts'
 import { cordonedNodes } from './cordoned-nodes.ts'
 import { keepHistory } from './history-store.ts'
 import { findBrokenNodes, hasTraces, leaveReceipts, listNodes, releaseNodes, suspectNodes } from './node-marks.ts'
@@ -95,12 +96,17 @@ function refuseOtherSelectors({ request }: Session, record: RunRecord | undefine
     throw invalid('the unfinished run has other selectors', 'finish that run first, or give it up with --abort alone')
 }
 
-async function leaveAccount(session: Session, client: KubeClient, record: RunRecord, now: number): Promise<void> {
+async function leaveAccount(
+  client: KubeClient,
+  record: RunRecord,
+  { broken }: Leftovers,
+  now: number,
+): Promise<Account> {
+  if (broken) await suspectNodes(client, record, broken, now)
   const nodes = await listNodes(client)
   const account = accountOf(record, { nodes, now })
   await leaveReceipts(client, planReceipts(record, account.nodes, nodes, now))
-  if (!session.request.keepsVerdict)
-    await keepHistory(session, withPart(record, await newPart(session)), account, 'Aborted')
+  return account
 }
 
 /** A run that waits for another change has released its nodes already, and their marks are now those of that change. */
@@ -108,11 +114,9 @@ async function removeRun(
   session: Session,
   client: KubeClient,
   stored: StoredRun | undefined,
-  { record, givesBack, broken }: Pick<RunEnd, 'record' | 'givesBack'> & Pick<Leftovers, 'broken'>,
+  { record, givesBack }: Pick<RunEnd, 'record' | 'givesBack'>,
 ): Promise<void> {
   const now = session.cluster.clock.now()
-  if (record && broken) await suspectNodes(client, record, broken, now)
-  if (record !== undefined) await leaveAccount(session, client, record, now)
   if (!stored?.isWaiting) {
     const unreleased = await releaseNodes(client, await listNodes(client), { record, isFinal: true, givesBack, now })
     if (unreleased.length > 0) throw unreleasedError({ ...session, unreleased })
@@ -122,7 +126,7 @@ async function removeRun(
   if (stored !== undefined) await removeRecord(client, record?.id, session.lock.identity)
 }
 
-export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<Outcome> {
+export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<Conclusion> {
   const { caller, request, cluster, lock } = session
   const client = leaderClient(cluster.client, () => !lock.isHeld)
   const nodes = await listNodes(client)
@@ -134,13 +138,14 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   const hasRun = stored !== undefined || nodes.some(hasTraces)
   const aborted = (hasRun || Boolean(givesBack?.size)) && !request.isDryRun
   for (const warning of [...warningsOf(leftovers), ...unfinishedMachines(record)]) caller.say('Info', warning)
-  if (aborted) {
-    await caller.confirm({ givenBack: leftovers.givenBack ?? [] })
-    await withRetries(session, () => removeRun(session, client, stored, { record, givesBack, ...leftovers }))
-  }
+  if (aborted) await caller.confirm({ givenBack: leftovers.givenBack ?? [] })
+  const part = aborted && !request.keepsVerdict ? await newPart(session) : undefined
+  const account = aborted && record && (await withRetries(session, () => leaveAccount(client, record, leftovers, now)))
+  if (account && part) await keepHistory(session, withPart(record, part), account, 'Aborted')
+  if (aborted) await withRetries(session, () => removeRun(session, client, stored, { record, givesBack }))
   const left = leftovers.broken ? await listNodes(client) : nodes
   const cordoned = cordonedNodes(left, record, request).filter(({ node }) => !givesBack?.has(node))
+  const message = [`${part?.user} has aborted it`, account && describeAccount(account)].filter(Boolean).join('. ')
   const abort = { aborted, hasRun, cordoned, suspects: suspectsOfRun(left), leftovers }
-  if (!request.keepsVerdict) await caller.showOutcome({ abort })
-  return { abort }
+  return { ...abortedEnding(message), ...(record && { record }), abort }
 }

@@ -113,6 +113,7 @@ export interface Abort {
 export interface Conclusion extends Ending {
   readonly account?: Account
   readonly result?: RunResult
+  readonly abort?: Abort
   /** How many nodes this process has finished, and the retired nodes that still exist. */
   readonly finished?: number
   readonly remaining?: readonly string[]
@@ -123,9 +124,8 @@ export interface Conclusion extends Ending {
   readonly hasEnded?: boolean
 }
 
-/** What has become of a request. A dry run and an abort have no ending, unless they are refused. */
+/** What has become of a request. A dry run has no ending, unless it is refused. */
 export interface Outcome extends Partial<Conclusion> {
-  readonly abort?: Abort
   readonly undelivered?: readonly FailedReceiver[]
   /** Set if a dry run has found that the run would be refused. */
   readonly refusesPlan?: boolean
@@ -172,7 +172,7 @@ export interface Caller {
   /** Returns why an operation has failed, without what the caller shows by itself. */
   causeOf(ended: NodeOperationStatus): string | undefined
   /** Is called before the last notification, which may take a while. */
-  keepReport(conclusion: Conclusion): void
+  keepReport(conclusion: Conclusion, run: string): void
   showOutcome(outcome: Outcome): Promise<void>
   /** Replaces what is too slow, or too rare, on a virtual clock. */
   readonly virtual?: {

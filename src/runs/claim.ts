@@ -5,6 +5,7 @@ import { hasReadyCondition } from '../api/node-facts.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { accountOf } from '../core/maintain/account.ts'
 import { outdatedNodes } from '../core/maintain/changed-command.ts'
+import { withFinishedNodes } from '../core/maintain/command-stage.ts'
 import { completePlan } from '../core/maintain/complete-plan.ts'
 import { refusal } from '../core/maintain/maintain-request.ts'
 import { plannedNodes } from '../core/maintain/next-night.ts'
@@ -46,8 +47,9 @@ async function requireFreshStart(session: Claiming, plan: RolloutPlan, nodes: re
 async function settleFormerRun(session: Claiming, nodes: readonly Node[]): Promise<void> {
   const { cluster, stored, overtaken } = session
   const now = cluster.clock.now()
-  const { record } = stored ?? overtaken ?? {}
-  if (record === undefined) return
+  const former = session.former ?? (stored ?? overtaken)?.record
+  if (former === undefined) return
+  const record = withFinishedNodes(former, nodes)
   if (record.parts?.at(-1)?.ended === undefined)
     await keepHistory(session, record, accountOf(record, { nodes, now }), 'Killed')
   if (overtaken === undefined) return

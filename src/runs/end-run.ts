@@ -20,7 +20,7 @@ import { leaderClient } from '../kube/election/leader-client.ts'
 import { ifKubeError } from '../kube/errors.ts'
 import type { Conclusion, RunResult } from './caller.ts'
 import type { Choice } from './choose-nodes.ts'
-import { cordonedNodes, describeCordoned } from './cordoned-nodes.ts'
+import { cordonedNodes } from './cordoned-nodes.ts'
 import type { Ended, Run } from './follow-run.ts'
 import { keepEnding, listNodesFor } from './history-store.ts'
 import { leaveReceipts, listNodes, releaseNodes } from './node-marks.ts'
@@ -73,8 +73,11 @@ async function release(run: Run, ended: Ended | undefined): Promise<Released> {
 }
 
 /** Returns the lists of the documented JSON event, most of which group the account's nodes. */
-function resultOf(end: Released, skipped: Choice['skipped']): RunResult {
-  const { request, record, account, nodes, ended, unreleased, resumable } = end
+function resultOf(
+  end: Pick<Released, 'request' | 'record' | 'account' | 'nodes'> & Partial<Released>,
+  skipped: Choice['skipped'],
+): RunResult {
+  const { request, record, account, nodes, ended, unreleased = [], resumable = false } = end
   const { retirement } = record.options
   const outdated = namesOf(doneNodes(account).filter(({ outcome }) => outcome === 'Outdated'))
   return {
@@ -143,7 +146,6 @@ export async function endWithoutOperation(
   const leftOut = plan.leftOut.map(({ node, ...why }) => ({ name: node, ...why }))
   const account = accountOf(record, { nodes, now, leftOut, unneeded: namesOf(skipped) })
   const ending = endingOfRun({ ...request, account, error: leftOutError({ request, account }) })
-  for (const one of cordonedNodes(nodes, record, request)) caller.say('Info', describeCordoned(one))
   // This process has no lock, and the verdict matters more than a receipt that the next night writes again.
   await leaveReceipts(cluster.client, planReceipts(record, account.nodes, nodes, now)).catch(
     ifKubeError((why) => caller.say('Warning', `warning: a node may not say why it lacks the change: ${why}`)),
@@ -151,5 +153,5 @@ export async function endWithoutOperation(
   await markBegun(session)
   await markRun(session, record, account)
   const told = leftNodes(account).length > 0 ? await keepEnding(session, record, account, ending) : ending
-  return { ...told, record, account }
+  return { ...told, record, account, result: resultOf({ request, record, account, nodes }, skipped) }
 }

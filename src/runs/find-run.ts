@@ -70,7 +70,7 @@ export async function findRun(session: Session): Promise<Found & { readonly requ
   caller.say('Info', `Continuing the run that began at ${stored.record?.startedAt}.`)
   const warning = otherProgramWarning(request, stored)
   if (warning !== undefined) caller.say('Warning', `warning: ${warning}`)
-  return { request: resumed, stored: continued }
+  return { request: resumed, stored: continued, former: stored.record }
 }
 
 /**

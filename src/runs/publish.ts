@@ -12,7 +12,7 @@ import type { MaintainRequest, RunError } from '../core/maintain/maintain-reques
 import { scheduledOptions } from '../core/maintain/prepare.ts'
 import { RUN_OBJECT } from '../core/maintain/record.ts'
 import { ifKubeError } from '../kube/errors.ts'
-import type { Caller, Conclusion, Outcome, RunCluster } from './caller.ts'
+import type { Conclusion, Outcome, RunCluster } from './caller.ts'
 import { readChange } from './history-store.ts'
 import { updateLease } from './run-lock.ts'
 import { RunNotifier } from './run-notifier.ts'
@@ -20,29 +20,43 @@ import type { Session } from './session.ts'
 
 /**
  * Returns an ID of the cluster that is the same from every machine, so that a colleague's resume resolves the alert of
- * a failed run. The server's address is only the fallback, because it is the same in the pods of many clusters.
+ * a failed run. It is undefined if the cluster does not answer.
  */
-export async function clusterId({ client, server }: Pick<RunCluster, 'client' | 'server'>): Promise<string> {
+export async function clusterId({ client }: Pick<RunCluster, 'client'>): Promise<string | undefined> {
   const fieldSelector = `metadata.name=${RUN_OBJECT.namespace}`
-  const list = await client.list(NAMESPACES, { fieldSelector }).catch(ifKubeError())
-  return list?.items[0]?.metadata.uid ?? hash('sha256', server).slice(0, 32)
+  return (await client.list(NAMESPACES, { fieldSelector }).catch(ifKubeError()))?.items[0]?.metadata.uid
 }
 
-/** A pod has the same context in every cluster, so its messages need something else to tell clusters apart. */
-export const clusterNameOf = (
-  { clusterName }: MaintainRequest,
-  { context }: Pick<RunCluster, 'context'>,
-  uid: string,
-): string => clusterName ?? (context === 'in-cluster' ? uid.slice(0, 8) : context)
+/** Returns what stands in for that ID. The server's address alone is the same in the pods of many clusters. */
+export const fallbackId = ({ clusterName = '' }: MaintainRequest, { server }: Pick<RunCluster, 'server'>): string =>
+  hash('sha256', server + clusterName).slice(0, 32)
 
-export async function notifierOf(request: MaintainRequest, cluster: RunCluster, caller: Caller): Promise<RunNotifier> {
-  const receivers = request.isDryRun || request.mode === 'abort' ? [] : caller.receivers
-  const uid = receivers.length === 0 ? '' : await clusterId(cluster)
+/** A pod has the same context in every cluster, so its messages need something else to tell clusters apart. */
+export function clusterNameOf(
+  request: MaintainRequest,
+  cluster: Pick<RunCluster, 'context' | 'server'>,
+  id: string | undefined,
+): string {
+  const inPod = cluster.context === 'in-cluster' ? (id ?? fallbackId(request, cluster)).slice(0, 8) : undefined
+  return request.clusterName ?? inPod ?? cluster.context
+}
+
+export async function notifierOf(session: Omit<Session, 'notifier'>): Promise<RunNotifier> {
+  const { request, cluster, caller, lock } = session
+  const receivers = request.isDryRun ? [] : caller.receivers
+  const id = receivers.length === 0 ? undefined : await clusterId(cluster)
+  const fallback = fallbackId(request, cluster)
+  const where =
+    cluster.context === 'in-cluster'
+      ? '` with the --context of that cluster'
+      : ` --context ${asTyped(cluster.context)}\``
+  const unfreeze = `run \`kobe node unfreeze${where}`
   return new RunNotifier({
     ...{ request, caller, receivers, clock: cluster.clock },
-    cluster: { name: clusterNameOf(request, cluster, uid), uid },
+    cluster: { name: clusterNameOf(request, cluster, id), uid: id ?? fallback },
+    formerUids: id === undefined ? [] : [fallback],
     type: request.verb === 'retire' ? 'Retirement' : 'Maintenance',
-    unfreeze: `kobe node unfreeze --context ${request.clusterOptions.includes('--context') ? asTyped(cluster.context) : 'CONTEXT'}`,
+    unfreeze: () => (lock.requests.freezes.length > 0 ? unfreeze : undefined),
   })
 }
 
@@ -72,25 +86,33 @@ async function accountOfRefused({ request, cluster }: Session, isAlive: boolean)
   return { ...account, isUnasked: request.onlyIf !== undefined }
 }
 
-/** The receivers also learn which nodes wait because of a refusal. The cluster may be what refuses, so it may give no account. */
-export async function endRefused(session: Session, error: RunError): Promise<Conclusion> {
+/** The channels also learn which nodes wait because a run has not begun. The cluster may be the cause, so it may give no account. */
+export async function endEarly(session: Session, error: RunError): Promise<Conclusion> {
+  const { request } = session
+  const hasAccount = error.kind === 'Refused' && !request.isDryRun && request.mode !== 'abort'
   const isAlive = error.advice.waitsFor === 'WorkingRun'
-  const account = session.notifier.hasReceivers
-    ? await accountOfRefused(session, isAlive).catch(ifKubeError())
-    : undefined
-  return endingOfRun({ ...session.request, account, error })
+  const account = hasAccount ? await accountOfRefused(session, isAlive).catch(ifKubeError()) : undefined
+  return { ...endingOfRun({ ...request, account, error }), ...(account && { account }) }
+}
+
+/** A scheduler may start the line more often than its window opens. Whoever stops a line before it has begun knows of that. */
+function isForReceivers({ request }: Session, { error, abort, record }: Conclusion): boolean {
+  if (request.mode === 'abort') return abort?.aborted === true
+  return error?.kind !== 'OutsideWindow' && (error?.kind !== 'Interrupted' || record !== undefined)
 }
 
 export async function publish(session: Session, conclusion: Conclusion): Promise<Outcome> {
   const { caller, request, notifier } = session
-  const { operation, record, verdict } = conclusion
-  caller.keepReport(conclusion)
+  const { operation, record, verdict, abort, hasCordons } = conclusion
+  if (request.keepsVerdict || (!abort && (request.isDryRun || request.mode === 'abort'))) return conclusion
+  const run = record?.id ?? session.id
+  if (!abort) caller.keepReport(conclusion, run)
   if (operation) notifier.observe(operation)
-  const undelivered = await notifier.finish(conclusion, {
-    run: record?.id ?? request.verb,
-    isIdle: operation === undefined && verdict === 'Succeeded',
-    endsBlock: notifier.hasReceivers && (await endsBlock(session, conclusion)),
-  })
+  const isSent = notifier.hasReceivers && isForReceivers(session, conclusion)
+  const isIdle = operation === undefined && verdict === 'Succeeded' && !hasCordons
+  const undelivered = isSent
+    ? await notifier.finish(conclusion, { run, isIdle, endsBlock: await endsBlock(session, conclusion) })
+    : []
   await caller.showOutcome({ ...conclusion, undelivered })
   return conclusion
 }

@@ -13,7 +13,6 @@ import { type SendDeps, sendNotification } from '../controllers/notifications/se
 import type { Ending } from '../core/maintain/ending.ts'
 import type { MaintainRequest } from '../core/maintain/maintain-request.ts'
 import { RUN_OBJECT } from '../core/maintain/record.ts'
-import { HELD_BY_ROUND } from '../core/maintain/requests.ts'
 import type { ClusterRef } from '../core/notifications/payloads.ts'
 import { type Attempt, type Outbox, planOutbox, type Send } from '../core/notifications/plan-outbox.ts'
 import { type Notification, type OperationRef, reportOf } from '../core/notifications/transitions.ts'
@@ -26,8 +25,10 @@ interface NotifierOptions extends Pick<SendDeps, 'clock'>, Pick<Caller, 'receive
   readonly cluster: Omit<ClusterRef, 'namespace'>
   /** What the messages call the operation. */
   readonly type: string
-  /** The command line that lifts a freeze of the run. */
-  readonly unfreeze?: string
+  /** The other IDs under which an alert may be open, which a sound ending resolves too. */
+  readonly formerUids: readonly string[]
+  /** Returns how to lift the freeze of the run. No command lifts a pause that its round has caused. */
+  readonly unfreeze?: () => string | undefined
 }
 
 /** How long the end of a run waits for a receiver that fails. */
@@ -75,7 +76,7 @@ export class RunNotifier {
    * nothing to do `isIdle`. It only calls heartbeats and ends alerts, because a message on each such night would drown the others.
    */
   async finish(
-    { verdict, reason, message, remedy, urgent, keepsAlert }: Ending,
+    { verdict, reason, message, remedy, urgent, keepsAlert, hasCordons }: Ending,
     { run, isIdle, endsBlock }: { run: string; isIdle?: boolean; endsBlock?: boolean },
   ): Promise<FailedReceiver[]> {
     const { clock } = this.#options
@@ -84,6 +85,7 @@ export class RunNotifier {
     const event = verdict === 'Aborted' ? 'Cancelled' : verdict
     const unblocked = { event: 'Unblocked', reason: NodeReason.Healthy, message: 'its work goes on' } as const
     const last = [...(endsBlock ? [unblocked] : []), { event, reason, message, remedy, urgent, gaps } as const]
+    if (hasCordons) this.#receivers = this.#receivers.filter(({ isHeartbeat }) => !isHeartbeat)
     if (isIdle)
       this.#receivers = this.#receivers.map((one) =>
         one.isHeartbeat || one.type === 'pagerDuty' ? one : { ...one, events: ['Unblocked'] },
@@ -113,7 +115,7 @@ export class RunNotifier {
 
   #deliver({ receiver, notification }: Send): void {
     const { clock, caller } = this.#options
-    const cluster = { namespace: RUN_OBJECT.namespace, ...this.#options.cluster }
+    const cluster = { namespace: RUN_OBJECT.namespace, ...this.#options.cluster, formerUids: this.#options.formerUids }
     const { id } = notification
     const endpointOf = async () => (receiver as RunReceiver).endpoint
     const deps = { clock, request: caller.virtual?.request, proxyFor: environmentProxy, endpointOf }
@@ -137,9 +139,7 @@ export class RunNotifier {
   /** The operator's remedies name commands that need a Kobe server, and the operation's end is not the run's. */
   #asOfRun({ operation, remedy, ...notification }: Notification): Notification[] {
     if (operation === undefined || !['Started', 'Frozen', 'Resumed'].includes(notification.event)) return []
-    const own = notification.event === 'Frozen' &&
-      remedy &&
-      !notification.message.includes(HELD_BY_ROUND) && { remedy: `run \`${this.#options.unfreeze}\`` }
-    return [{ ...notification, operation: this.#withPurpose(operation), ...own }]
+    const own = notification.event === 'Frozen' && remedy ? this.#options.unfreeze?.() : undefined
+    return [omitUndefined<Notification>({ ...notification, operation: this.#withPurpose(operation), remedy: own })]
   }
 }

@@ -39,6 +39,8 @@ export interface StoredRun extends FoundRun {
 export interface Found {
   /** The unfinished run that the request continues or gives up. */
   readonly stored?: StoredRun | undefined
+  /** The record of that run as it is stored, if a schedule has replaced its options in `stored`. */
+  readonly former?: RunRecord | undefined
   /** The scheduled run that the request is about to go ahead of. */
   readonly overtaken?: StoredRun | undefined
 }

@@ -13,7 +13,6 @@ import { withChangedRetried } from '../core/maintain/changed-command.ts'
 import { joinDigest } from '../core/maintain/command-digest.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/complete-plan.ts'
 import { refuseEarlierSuspects } from '../core/maintain/earlier-suspects.ts'
-import { endingOf } from '../core/maintain/ending.ts'
 import { aheadOf, changeOfRequest } from '../core/maintain/going-ahead.ts'
 import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/next-night.ts'
@@ -37,7 +36,7 @@ import { followRun, type Run, troubleLog } from './follow-run.ts'
 import { listNodesFor } from './history-store.ts'
 import { hasTraces, withRecordedDevices } from './node-marks.ts'
 import { OperationRunner } from './operation-runner.ts'
-import { endRefused, notifierOf, publish } from './publish.ts'
+import { endEarly, notifierOf, publish } from './publish.ts'
 import { GRANT_RIGHTS, newPart, requirePlaceholders, requireRights } from './require-rights.ts'
 import { refuseRejected } from './rounds/mark-store.ts'
 import { RunChecks } from './run-checks.ts'
@@ -50,30 +49,36 @@ export async function performRun(request: MaintainRequest, cluster: RunCluster, 
   const lock = new RunLock(cluster.client, caller.identity, cluster.clock)
   // A cancellation closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   const closer = addAbortListener(caller.cancel, () => lock.wasAcquired || cluster.client.close())
-  const session = { request, cluster, caller, lock, notifier: await notifierOf(request, cluster, caller) }
+  const known = { id: caller.virtual?.id ?? `${request.verb}-${randomHex(4)}`, request, cluster, caller, lock }
+  const session = { ...known, notifier: await notifierOf(known) }
   try {
     await requireRights(session, RUN_RIGHTS)
     const end = endOfWork(session)
     const { request: resolved, ...found } = await findRun(session)
-    if (request.mode === 'abort') return await abortRun(session, found.stored)
+    if (request.mode === 'abort') return await publish(session, await abortRun(session, found.stored))
     return await planAndRun({ ...session, ...end, request: withChangedRetried(resolved, found.stored?.record) }, found)
   } catch (error) {
-    if (!lock.wasAcquired) caller.cancel.throwIfAborted()
-    const refused = refusalOf(cluster, error)
-    if (refused) await publish(session, await endRefused(session, refused))
-    if (error instanceof RunError) return endingOf({ ...request, error })
-    throw error
+    const thrown = !lock.wasAcquired && caller.cancel.aborted ? caller.cancel.reason : error
+    const cause = causeOf(session, thrown)
+    const outcome = cause && (await publish(session, await endEarly(session, cause)))
+    if (outcome && cause === thrown) return outcome
+    throw thrown
   } finally {
     closer[Symbol.dispose]()
     await lock.release().catch((error) => caller.say('Warning', `the lock is left to expire: ${errorMessage(error)}`))
   }
 }
 
-/** Returns what the receivers are told, if the error has kept the run from starting and only a person can change that. */
-function refusalOf({ context, server }: RunCluster, error: unknown): RunError | undefined {
-  if (error instanceof RunError) return ['Refused', 'Denied'].includes(error.kind) ? error : undefined
+/** Returns why the run has not begun. A round tries a failed request again, and tells of its own cancellation. */
+function causeOf({ request, caller, cluster: { context, server } }: Session, error: unknown): RunError | undefined {
+  if (error === caller.cancel.reason)
+    return request.inRound ? undefined : new RunError('Interrupted', 'the run was interrupted before it began', {})
+  if (error instanceof RunError) return error
+  if (!isKubeError(error)) return undefined
+  const message = `cannot use the cluster of context ${context} at ${server}`
   const fix = isKubeError(error, 'Forbidden') ? GRANT_RIGHTS : isLoginError(error) && LOG_IN
-  return fix ? new RunError('Denied', `cannot use the cluster of context ${context} at ${server}`, { fix }) : undefined
+  if (fix) return new RunError('Denied', message, { fix })
+  return request.inRound ? undefined : new RunError('Lost', message, { fix: 'check the connection' })
 }
 
 /** The arguments and the scripts may contain a secret, so their digest is salted, slow to compute, and too short to identify a long secret. */
@@ -90,10 +95,10 @@ export function digestOf(
   )
 }
 
-function circumstancesOf({ request, cluster, caller }: Session, nodes: readonly Node[]): Circumstances {
+function circumstancesOf({ id, request, cluster, caller }: Session, nodes: readonly Node[]): Circumstances {
   // A round has computed the digest already, which takes 64 MiB and would stall its other runs.
   const digestFor = (salt: string): string => request.inRound?.round.digest ?? digestOf(request, caller, salt)
-  return { id: caller.virtual?.id ?? `${request.verb}-${randomHex(4)}`, digestFor, nodes, now: cluster.clock.now() }
+  return { id, digestFor, nodes, now: cluster.clock.now() }
 }
 
 async function startRunner(

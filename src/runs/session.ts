@@ -11,6 +11,8 @@ import type { RunLock } from './run-lock.ts'
 import type { RunNotifier } from './run-notifier.ts'
 
 export interface Session {
+  /** The name that the run gets, unless it continues another. */
+  readonly id: string
   readonly request: MaintainRequest
   readonly cluster: RunCluster
   readonly caller: Caller

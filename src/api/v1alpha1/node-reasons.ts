@@ -277,7 +277,7 @@ export const NodeReason = {
   WaveWaiting: 'WaveWaiting',
   /** Automatic work waits, because a cluster with a lower `policy.wave` is frozen. */
   WaveFrozen: 'WaveFrozen',
-  /** The last restart of this cluster failed, which blocks clusters with a higher `policy.wave`. */
+  /** The last restart of this cluster failed, which blocks clusters with a higher `policy.wave`. In a round, a run has failed or the command is rejected. */
   LastRestartFailed: 'LastRestartFailed',
   /** Automatic work waits, because `policy.maxUnavailableClusters` clusters with the same fleet label are being updated or unhealthy. */
   FleetLimit: 'FleetLimit',

@@ -4,6 +4,7 @@
  */
 
 import type { Node } from '../../api/builtin/node.ts'
+import { parseDuration } from '../../api/duration.ts'
 import {
   accountOfLeftOut,
   describeOutcomes,
@@ -13,12 +14,14 @@ import {
 } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
+import { DEFAULT_JOB_TIMEOUT } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { OperationResult } from '../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { nodeSaysDoNotDisrupt } from '../drain/do-not-disrupt.ts'
+import { momentOf } from '../nodes/state/run-facts.ts'
 import { blamedNodes } from '../nodes/state/suspect.ts'
 import { describeControlNodes, lackingControlNodes } from './change-standing.ts'
 import { nodesLeftWithOtherCommand, outdatedNodes } from './changed-command.ts'
@@ -34,7 +37,7 @@ import {
 } from './node-changes.ts'
 import { staysCordoned } from './plan-run-end.ts'
 import { hasHadChange, receiptFor } from './receipts.ts'
-import { type CommandRecord, failureOf, isFinished, isSkipped, type RunRecord } from './record.ts'
+import { type CommandRecord, changeOf, failureOf, isFinished, isSkipped, type RunRecord } from './record.ts'
 import { isInSelection } from './retired-nodes.ts'
 import { retirementResult } from './retirement-checks.ts'
 
@@ -42,6 +45,8 @@ export interface Account {
   readonly nodes: readonly NodeAccount[]
   /** The nodes that stay cordoned, also those that an earlier run has left so. */
   readonly cordoned: readonly string[]
+  /** Whether Kobe keeps any of them cordoned, as opposed to somebody else. */
+  readonly hasOwnCordons?: boolean
   /** The nodes that have joined the cluster since the run chose its own. */
   readonly joined: readonly string[]
   /** The nodes for which `--only-if` has said that they need no work. */
@@ -76,7 +81,7 @@ export const suspectsOf = ({ operation }: RunRecord, nodes: readonly Node[]): re
   operation?.result?.suspects ?? suspectsOfRun(nodes)
 
 /** Collects once what the findings look up, so that the account of 2,000 nodes takes linear time. */
-function factsOf(record: RunRecord, { nodes, isAlive = false, leftOut }: Observed) {
+function factsOf(record: RunRecord, { nodes, now, isAlive = false, leftOut }: Observed) {
   const { operation, cluster, options } = record
   // A retirement repairs no node. If it has succeeded, a suspect node is from an earlier run.
   const isRetirementDone = options.retirement !== undefined && operation?.phase === 'Succeeded'
@@ -84,6 +89,7 @@ function factsOf(record: RunRecord, { nodes, isAlive = false, leftOut }: Observe
   const blamed = cluster?.operation ? blamedNodes(cluster.operation) : []
   return {
     record,
+    now,
     changes,
     blamed: [...blamed, ...(operation?.result?.suspects ?? [])].filter((name) => record.commands.has(name)),
     byName: nodesByName(nodes),
@@ -125,23 +131,30 @@ function ofUnfinished({ record, failed }: Facts, name: string, command: CommandR
   return left(mayStillRun(command) || isUnverified(command) ? 'Unknown' : 'Failed', describeUnfinished(command))
 }
 
-/** Returns why Kobe could not drain the node, if that is known. */
-function obstacleOf({ blocked = {}, cluster }: RunRecord, name: string): string | undefined {
-  const wait = cluster?.jobWaits?.find((one) => one.name === name)
-  if (wait !== undefined) return `it runs a long job, for which Kobe has waited since ${wait.since}`
-  return Object.hasOwn(blocked, name) ? blocked[name] : undefined
+/** Each new Job on a node begins the planner's wait anew, so the receipt keeps when the first one began. */
+function jobWaitOf({ record: { cluster, options }, byName, now }: Facts, name: string): Finding | undefined {
+  const [wait, node] = [cluster?.jobWaits?.find((one) => one.name === name), byName.get(name)]
+  if (wait === undefined || node === undefined) return undefined
+  const sinceMs = Math.min(
+    ...[wait.since, receiptFor(node, changeOf(options))?.waitsSince].map((at) => momentOf(at, now)),
+  )
+  const isOverdue = now - sinceMs >= (parseDuration(options.jobTimeout ?? DEFAULT_JOB_TIMEOUT) ?? 0)
+  const since = formatTimestamp(sinceMs)
+  const why = `it runs a long job, for which Kobe has waited since ${since}`
+  return { ...left('Blocked', why), reason: NodeReason.WaitingForJobs, jobWait: { since, isOverdue } }
 }
 
-function ofUntouched({ record, failed, leftOut, dueAgain }: Facts, name: string): Finding {
+function ofUntouched(facts: Facts, name: string): Finding {
+  const { record, failed, leftOut, dueAgain } = facts
+  const { blocked = {} } = record
   const failure = failureOf(record, name)
-  const obstacle = obstacleOf(record, name)
+  const obstacle = jobWaitOf(facts, name) ?? (Object.hasOwn(blocked, name) ? left('Blocked', blocked[name]) : undefined)
   const why = failure?.why ?? failed.get(name)
   if (why !== undefined) return left(failure?.isBlocked || obstacle ? 'Blocked' : 'Failed', why)
   const cause = leftOut.get(name)
   // `ofExcluded` has dealt with the nodes that the user has excluded, so this one is left whatever its word is.
   if (cause && cause.reason !== NodeReason.WindowClosed) return { ...accountOfLeftOut(cause), isLeft: true }
-  if (obstacle !== undefined) return left('Blocked', obstacle)
-  return dueAgain.has(name) ? left('Outdated', EARLIER_COMMAND) : left('Pending')
+  return obstacle ?? (dueAgain.has(name) ? left('Outdated', EARLIER_COMMAND) : left('Pending'))
 }
 
 /** A retirement promises empty nodes, so a skipped one that still has pods counts as left. */
@@ -209,11 +222,13 @@ function failedElsewhere({ options: { change }, selection }: RunRecord, nodes: r
     .map(({ metadata }) => metadata.name)
 }
 
-/** Whether a node is cordoned by a run and stays so, or has had a command under somebody else's cordon. */
+/** Whether a node is cordoned by a run, and stays so. */
+export const isKeptCordoned = (node: Node, record: RunRecord | undefined): boolean =>
+  staysCordoned(node, record) || isSuspectOfRun(node) || leftCordonsOf(node).length > 0
+
+/** Whether it is, or has had a command under somebody else's cordon. */
 export const isLeftCordoned = (node: Node, record: RunRecord | undefined): boolean =>
-  staysCordoned(node, record) ||
-  isSuspectOfRun(node) ||
-  leftCordonsOf(node).length > 0 ||
+  isKeptCordoned(node, record) ||
   (node.spec?.unschedulable === true &&
     !record?.options.retirement &&
     record?.commands.has(node.metadata.name) === true)
@@ -243,6 +258,7 @@ export function accountOf(record: RunRecord, observed: Observed): Account {
   return {
     nodes: accounts,
     cordoned: nodes.filter(isCordoned).map(({ metadata }) => metadata.name),
+    hasOwnCordons: nodes.some((node) => isKeptCordoned(node, record)),
     joined,
     unneeded,
     dueNext: dueNow(record, observed).filter((name) => !named.has(name)),
@@ -261,11 +277,17 @@ const listed = (title: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${title}: ${someOf(names, MAX_NAMED_NODES)}`]
 
 /** Returns the sentences of an account, without the last full stop. The terminal lists the cordons itself, with their causes. */
-export function describeAccount(account: Account, { namesCordons = true } = {}): string {
+export function describeAccount(
+  account: Account,
+  {
+    namesCordons = true,
+    explained = [],
+  }: { namesCordons?: boolean; explained?: readonly NodeAccount[] | undefined } = {},
+): string {
   const { nodes, cordoned, joined, unneeded, dueNext, isRetirement } = account
   return [
     ...(nodes.length > 0 ? [`${doneNodes(account).length} of ${plural(nodes.length, 'node')} done`] : []),
-    ...describeOutcomes(nodes),
+    ...describeOutcomes(nodes.filter((one) => !explained.includes(one))),
     ...listed(`Joined during the run, and not ${isRetirement ? 'retired' : 'maintained'}`, joined),
     ...listed('Not needed, as --only-if says', unneeded),
     ...listed(`Due in the next run${account.isUnasked ? ', unless --only-if says otherwise' : ''}`, dueNext),

@@ -18,12 +18,14 @@ export const ENDINGS = {
   OwnNodeLeft: ['Unfinished', NodeReason.NeededByRun, 0],
   OnlyOwnNode: ['Blocked', NodeReason.NeededByRun, 0],
   NoProgress: ['Blocked', NodeReason.WindowClosed, 5],
+  JobOverdue: ['Blocked', NodeReason.WaitingForJobs, 5],
   NothingDrained: ['Blocked', NodeReason.NodesLeftOut, 9],
   Expired: ['Blocked', NodeReason.WaveWaiting, 9],
   OtherChange: ['Blocked', NodeReason.ClusterBusy, 11],
-  Failed: ['Failed', NodeReason.NodeWriteRefused, 9],
-  Lost: ['Failed', NodeReason.Cancelled, 6],
+  Failed: ['Failed', NodeReason.NodesLeftOut, 9],
+  Lost: ['Failed', NodeReason.NoData, 6],
   Interrupted: ['Cancelled', NodeReason.Cancelled, 130],
+  Aborted: ['Aborted', NodeReason.Cancelled, 0],
   Invalid: ['Refused', NodeReason.PreflightFailed, 2],
   Denied: ['Refused', NodeReason.PreflightFailed, 3],
   OutsideWindow: ['Refused', NodeReason.WindowClosed, 5],
@@ -39,8 +41,10 @@ export interface Ending {
   readonly remedy?: string
   /** Set if somebody has to be paged, although the verdict does not say so by itself. */
   readonly urgent?: true
-  /** Set if the change has failed on nodes that the run does not cover, so that its success must not resolve the alert. */
+  /** Set if a sound ending must not resolve the alert, because the change has gone wrong on other nodes. */
   readonly keepsAlert?: true
+  /** Set while a node stays cordoned by Kobe. A sound ending then calls no heartbeat either. */
+  readonly hasCordons?: true
   /** It is absent if the exit code is 0. */
   readonly error?: RunError | undefined
 }
@@ -62,11 +66,20 @@ function isOnlyBlocked({ isScheduled, hasProgress, hasStopped, left = [] }: Endi
   return isScheduled === true && !hasProgress && isHeld && !left.some(hasGoneWrong)
 }
 
+/** Waiting for a Job is what the user has asked for, until the node has waited for `--job-timeout`. */
+function nameOfTimeEnd({ hasProgress, endsWithWindow, left = [] }: EndingFacts): keyof typeof ENDINGS {
+  const waiting = left.filter(({ jobWait }) => jobWait)
+  if (waiting.some(({ jobWait }) => jobWait?.isOverdue)) return 'JobOverdue'
+  const onlyWaits = waiting.length > 0 && left.every(({ jobWait, outcome }) => jobWait || outcome === 'Pending')
+  if (!hasProgress && !onlyWaits) return 'NoProgress'
+  return endsWithWindow ? 'WindowEnded' : 'UntilPassed'
+}
+
 function nameOf(facts: EndingFacts): keyof typeof ENDINGS {
-  const { error, isScheduled, hasProgress, endsWithWindow, left = [] } = facts
-  const ifProgress = <const Name>(sound: Name, stuck: Name): Name => (hasProgress ? sound : stuck)
-  if (error === undefined) return left.length === 0 ? 'Done' : ifProgress('OwnNodeLeft', 'OnlyOwnNode')
-  if (error.kind === 'Postponed') return ifProgress(endsWithWindow ? 'WindowEnded' : 'UntilPassed', 'NoProgress')
+  const { error, isScheduled, hasProgress, left = [] } = facts
+  const ofOwnNode = hasProgress ? 'OwnNodeLeft' : 'OnlyOwnNode'
+  if (error === undefined) return left.length === 0 ? 'Done' : ofOwnNode
+  if (error.kind === 'Postponed') return nameOfTimeEnd(facts)
   if (error.kind === 'Failed' && isOnlyBlocked(facts)) return 'NothingDrained'
   return isScheduled && error.advice.waitsFor === 'OtherChange' ? 'OtherChange' : error.kind
 }
@@ -74,10 +87,26 @@ function nameOf(facts: EndingFacts): keyof typeof ENDINGS {
 /** Returns the ending with the error as its message, which a caller that knows the nodes replaces. */
 export function endingOf(facts: EndingFacts): Ending {
   const { error, isScheduled } = facts
-  const [verdict, reason, exitCode] = ENDINGS[nameOf(facts)]
+  const [verdict, ofEnding, exitCode] = ENDINGS[nameOf(facts)]
+  const reason = error?.advice.reason ?? ofEnding
   const isUrgent = verdict === 'Blocked' || (verdict === 'Refused' && isScheduled && !error?.advice.waitsFor)
   const own = { verdict, reason, exitCode, message: error ? describeError(error) : '', remedy: error?.advice.fix }
   return omitUndefined<Ending>({ ...own, urgent: isUrgent || undefined, error: exitCode === 0 ? undefined : error })
+}
+
+export function abortedEnding(message: string, remedy?: string): Ending {
+  const [verdict, reason, exitCode] = ENDINGS.Aborted
+  return omitUndefined<Ending>({ verdict, reason, exitCode, message, remedy })
+}
+
+/** Returns the ending with what keeps a sound one from saying that all is well. */
+export function withOpenTrouble(ending: Ending, hasCordons: boolean, hasFailedElsewhere: boolean): Ending {
+  if (ending.verdict !== 'Succeeded' && ending.verdict !== 'Unfinished') return ending
+  return {
+    ...ending,
+    ...((hasCordons || hasFailedElsewhere) && { keepsAlert: true }),
+    ...(hasCordons && { hasCordons }),
+  }
 }
 
 /** The cause is left out if it quotes the output of the user's commands, which may contain secrets. */
@@ -91,36 +120,41 @@ export interface EndOfRun extends Omit<EndingFacts, 'left'> {
   readonly operation?: Partial<Record<'reason' | 'details' | 'lastState', string | undefined>> | undefined
 }
 
-/** The reason, what a message says before the account, and what it says after it. */
-type Words = readonly (string | undefined)[]
+/** What a message says before and after the account. The account does not name the `explained` nodes again. */
+interface Words {
+  readonly reason?: string | undefined
+  readonly cause: string | undefined
+  readonly details?: readonly (string | undefined)[]
+  readonly explained?: readonly NodeAccount[]
+}
 
-function wordsOfLeft(left: readonly NodeAccount[], { operation }: EndOfRun, { verdict }: Ending): Words {
-  const causes = describeCauses(left.filter(({ why }) => why).slice(0, MAX_NAMED_NODES))
+function wordsOfLeft(left: readonly NodeAccount[], { operation, hasProgress }: EndOfRun, { verdict }: Ending): Words {
+  const explained = left.filter(({ why }) => why).slice(0, MAX_NAMED_NODES)
   const toGo = `${plural(left.length, 'node')} to go`
-  const reason = left.find((one) => one.reason)?.reason ?? NodeReason.WindowClosed
-  if (verdict !== 'Blocked') return [reason, toGo, ...(operation ? [operation.details] : causes)]
+  const reason = left.find((one) => one.reason)?.reason
+  if (operation && hasProgress && verdict !== 'Blocked') return { reason, cause: toGo, details: [operation.details] }
   const last = operation?.lastState && `Its last state was: ${withoutCodes(operation.lastState)}`
-  return [reason, `no node was finished, with ${toGo}`, ...causes, last]
+  const cause = hasProgress ? toGo : `no node was finished, with ${toGo}`
+  return { reason, cause, details: [...describeCauses(explained), last], explained }
 }
 
 /** The error of a run that has begun may quote a check's output, so only the operation's own words give the cause. */
 function wordsOf(left: readonly NodeAccount[], end: EndOfRun, ending: Ending): Words {
   const { error, account, hasStopped, operation: { reason, details } = {} } = end
-  if (ending.verdict === 'Refused' || error?.kind === 'Refused') return [undefined, ending.message]
-  if (error?.kind === 'Interrupted') return [reason, error.message, details]
-  if (error?.kind === 'Lost') return [reason, error.message]
-  if (hasStopped) return [reason, details]
+  if (ending.verdict === 'Refused' || error?.kind === 'Refused') return { cause: ending.message }
+  if (error?.kind === 'Interrupted') return { cause: error.message, details: [details] }
+  if (error?.kind === 'Lost') return { cause: error.message }
+  if (hasStopped) return { reason, cause: details }
   if (left.length > 0) return wordsOfLeft(left, end, ending)
-  if (error) return [undefined, error.message, details]
-  return [reason, account?.nodes.length ? undefined : 'no node is due', details]
+  if (error) return { cause: error.message, details: [details] }
+  return { reason, cause: account?.nodes.length ? undefined : 'no node is due', details: [details] }
 }
 
 export function endingOfRun(end: EndOfRun): Ending {
   const { account } = end
   const left = account ? leftNodes(account) : []
   const ending = endingOf({ ...end, left })
-  const [reason = ending.reason, cause, ...details] = wordsOf(left, end, ending)
-  const keepsAlert = ['Succeeded', 'Unfinished'].includes(ending.verdict) && !!account?.failedElsewhere.length
-  const message = [cause, account && describeAccount(account), ...details].filter(Boolean).join('. ')
-  return { ...ending, reason, message, ...(keepsAlert && { keepsAlert }) }
+  const { reason = ending.reason, cause, details = [], explained } = wordsOf(left, end, ending)
+  const message = [cause, account && describeAccount(account, { explained }), ...details].filter(Boolean).join('. ')
+  return withOpenTrouble({ ...ending, reason, message }, !!account?.hasOwnCordons, !!account?.failedElsewhere.length)
 }

@@ -5,10 +5,11 @@ import { hasGoneWrong, type NodeAccount } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { compareNaturally } from '../../base/compare-naturally.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { sameStatus } from '../status-equality.ts'
 import { type Account, doneNodes } from './account.ts'
 import type { Verdict } from './ending.ts'
 import { receiptsOf } from './receipts.ts'
-import { changeOf, isProven, type RunRecord, verbOf } from './record.ts'
+import { type CommandRecord, changeOf, isProven, type RunRecord, verbOf } from './record.ts'
 import type { DecisionEntry } from './rounds/decisions.ts'
 
 export interface HistoryEntry {
@@ -56,7 +57,11 @@ export function historyEntryOf(
 ): HistoryEntry {
   const { id, startedAt, options, parts = [], commands, operation } = record
   const done = doneNodes(account).flatMap(({ node, outcome }) => (outcome !== 'Assumed' && commands.get(node)) || [])
-  const proof = done.every((command) => isProven(record, command)) ? 'Proven' : 'NotProven'
+  // A round gives every part the same command, so there one proof covers all that have had it, as in the round's table.
+  const proven = new Set(done.filter((command) => isProven(record, command)).map(({ digest }) => digest))
+  const isCovered = (command: CommandRecord): boolean =>
+    options.round === undefined ? isProven(record, command) : proven.has(command.digest)
+  const proof = done.every(isCovered) ? 'Proven' : 'NotProven'
   return omitUndefined<HistoryEntry>({
     run: id,
     command: verbOf(record),
@@ -77,8 +82,14 @@ export function historyEntryOf(
   })
 }
 
-function earlierParts({ earlier = [], endedAt, verdict, nodes }: HistoryEntry): NonNullable<HistoryEntry['earlier']> {
-  if (verdict === 'Unfinished') return earlier
+/** A write whose answer was lost is repeated, and so is the entry of a killed or aborted part, if its writer has died too. */
+const isSamePart = (former: HistoryEntry, { endedAt, verdict, nodes }: HistoryEntry): boolean =>
+  former.verdict === verdict &&
+  (former.endedAt === endedAt || ((verdict === 'Killed' || verdict === 'Aborted') && sameStatus(former.nodes, nodes)))
+
+function earlierParts(former: HistoryEntry, entry: HistoryEntry): NonNullable<HistoryEntry['earlier']> {
+  const { earlier = [], endedAt, verdict, nodes } = former
+  if (verdict === 'Unfinished' || isSamePart(former, entry)) return earlier
   const wrong = nodes.filter((one) => hasGoneWrong(one) || one.outcome === 'Outdated')
   return [...earlier, { endedAt, verdict, nodes: wrong }].slice(-MAX_EARLIER_PARTS)
 }
@@ -88,7 +99,7 @@ export function withEntry(history: History | undefined, entry: HistoryEntry): Hi
   const { completeSince = entry.startedAt, runs = [] } = history ?? {}
   const former = runs.find(({ run }) => run === entry.run)
   const all = (field: 'users' | 'overrides'): string[] => [...new Set([...(former?.[field] ?? []), ...entry[field]])]
-  const earlier = former ? earlierParts(former) : []
+  const earlier = former ? earlierParts(former, entry) : []
   const merged = { ...entry, users: all('users'), overrides: all('overrides'), ...(earlier.length > 0 && { earlier }) }
   return { ...history, completeSince, runs: [...runs.filter((one) => one !== former), merged] }
 }

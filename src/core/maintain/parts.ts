@@ -24,10 +24,10 @@ export function withAcknowledged(record: RunRecord, { freezes, cancel }: RunRequ
   const { acknowledged: known = [] } = record
   const all = [...freezes, ...(cancel ? [cancel] : [])]
   const added = all.filter(({ id }) => !known.includes(id))
-  if (added.length === 0) return record
+  if (added.length === 0 && all.length === known.length) return record
   const described = added.map((one) => `${one === cancel ? 'cancelled' : 'frozen'} ${describeRequest(one)}`)
   const requests = [...(record.parts?.at(-1)?.requests ?? []), ...described].slice(-MAX_REQUESTS)
-  return { ...withLastPart(record, { requests }), acknowledged: all.map(({ id }) => id) }
+  return { ...(added.length > 0 ? withLastPart(record, { requests }) : record), acknowledged: all.map(({ id }) => id) }
 }
 
 export const describeUser = ({ user, host }: RunPart): string => `${user} on ${host}`

@@ -27,6 +27,8 @@ export type Receipt = AnyTurn & {
   readonly isUnproven?: true
   /** When the command began in a turn that has not succeeded. Without it, the turn has changed no node that was Ready. */
   readonly begunAt?: string
+  /** Since when the node has been waiting for Jobs, whatever their pods. */
+  readonly waitsSince?: string
   /** Set unless the change is applied once. Earlier releases did not store it. */
   readonly recurs?: true
 }
@@ -141,20 +143,28 @@ export function leftUnproven({ options }: RunRecord, nodes: readonly Node[]): st
   )
 }
 
-function needsCorrection({ id, options }: RunRecord, node: Node, { outcome }: NodeAccount): boolean {
+function needsCorrection({ id, options }: RunRecord, node: Node, { outcome, jobWait }: NodeAccount): boolean {
   const before = receiptFor(node, changeOf(options))
   if (!CORRECTED.includes(outcome)) return false
   // A skipped node keeps what its turn has found, and a run without a name has no change that a node could lack.
   if (outcome === 'Skipped' && (before?.run === id || isSuspectOfRun(node))) return false
-  return before?.run === id ? before.outcome !== outcome : changeOf(options) !== 'manual'
+  return before?.run === id
+    ? before.outcome !== outcome || before.waitsSince !== jobWait?.since
+    : changeOf(options) !== 'manual'
 }
 
-function corrected(record: RunRecord, node: Node, { outcome, why }: NodeAccount, now: number): Receipt[] {
+function corrected(record: RunRecord, node: Node, { outcome, why, jobWait }: NodeAccount, now: number): Receipt[] {
   const { id, options, parts, commands } = record
   const before = receiptFor(node, changeOf(options))
   const first = { time: formatTimestamp(now), seconds: 0, run: id, user: parts?.at(-1)?.user ?? 'an unknown user' }
   const command = commands.get(node.metadata.name)
-  const turn = { ...(before?.run === id ? before : first), reason: options.reason, outcome, cause: why }
+  const turn = {
+    ...(before?.run === id ? before : first),
+    reason: options.reason,
+    outcome,
+    cause: why,
+    waitsSince: jobWait?.since,
+  }
   return receiptsAfter(node, omitUndefined({ ...turn, command: isFinished(command) ? command : undefined }), record)
 }
 

@@ -77,6 +77,3 @@ export function freezesToLift(freezes: readonly RunRequest[], { user, id, all }:
   if (id !== undefined) return freezes.filter((freeze) => freeze.id === id)
   return freezes.length === 1 ? freezes.filter(({ requestedBy }) => requestedBy === user) : []
 }
-
-/** The beginning of the reason with which a round pauses the run of one cluster. No `unfreeze` there ends such a pause. */
-export const HELD_BY_ROUND = 'by its round, because '

@@ -9,6 +9,8 @@ export interface ClusterRef {
   readonly namespace: string
   readonly name: string
   readonly uid: string
+  /** The other IDs under which an alert of the cluster may be open. */
+  readonly formerUids?: readonly string[]
 }
 
 const NEEDS_A_PERSON: readonly NotificationEvent[] = ['AutoFrozen', 'Failed']
@@ -28,6 +30,7 @@ type EventMap = Readonly<Partial<Record<NotificationEvent, NotificationEvent>>>
 const INCLUDED_IN: EventMap = { Blocked: 'Alert', Unblocked: 'Recovered' }
 const ENDS: EventMap = { Recovered: 'Alert', Unblocked: 'Blocked' }
 const PAGERDUTY_SUMMARY_LENGTH = 1_024
+const MAX_NAME_LENGTH = 200
 
 const VERBS: Readonly<Record<Notification['event'], string>> = {
   Started: 'started',
@@ -77,7 +80,7 @@ export function payloadsFor(receiver: Receiver, cluster: ClusterRef, notificatio
   const { type } = receiver
   switch (type) {
     case 'webhook':
-      return [{ ...notification, cluster }]
+      return [{ ...notification, cluster: { namespace: cluster.namespace, name: cluster.name, uid: cluster.uid } }]
     case 'slack':
       return [{ text: escapeSlack(summaryOf(cluster, notification)), mrkdwn: false }]
     case 'pagerDuty':
@@ -96,7 +99,9 @@ function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = 
   const purpose = [operation?.change, operation?.reason].filter(Boolean).join(', ')
   const subject =
     operation === undefined ? 'Cluster' : `${operation.type} ${operation.name}${purpose && ` (${purpose})`} on cluster`
-  const headline = `${subject} ${cluster.name} ${VERBS[event]}`
+  // The name of a round has all its contexts, which must not push out what has happened.
+  const name = cluster.name.length > MAX_NAME_LENGTH ? `${cluster.name.slice(0, MAX_NAME_LENGTH)}...` : cluster.name
+  const headline = `${subject} ${name} ${VERBS[event]}`
   if (event === 'Started') return headline
   const next = remedy !== undefined && NEEDS_A_PERSON.includes(countsAs(notification)) ? `. Next: ${remedy}` : ''
   // The headline of a freeze already says `frozen`.
@@ -125,10 +130,14 @@ function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notific
   const { time, operation, reason, message, remedy } = notification
   const event = countsAs(notification)
   const subject = ABOUT_DUE_WORK.includes(event) ? '/blocked' : '/state'
-  const key = `kobe/${cluster.uid}${operation === undefined ? subject : ofChange(operation)}`
+  const keyOf = (uid: string): string => `kobe/${uid}${operation === undefined ? subject : ofChange(operation)}`
+  const key = keyOf(cluster.uid)
   if (RESOLVES.includes(event) || event in ENDS) {
     const keys = operation !== undefined && events.some(isInformational) ? [key, `${key}/info`] : [key]
-    return keys.map((one) => ({ event_action: 'resolve', dedup_key: one }))
+    return [...keys, ...(cluster.formerUids ?? []).map(keyOf)].map((one) => ({
+      event_action: 'resolve',
+      dedup_key: one,
+    }))
   }
   const urgent = !isInformational(event)
   const trigger = {

@@ -2,7 +2,7 @@
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { endingOf } from '../../core/maintain/ending.ts'
+import { abortedEnding, endingOf } from '../../core/maintain/ending.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { newRejection, rejectionOf } from '../../core/maintain/rounds/decisions.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
@@ -43,7 +43,7 @@ async function endMarks(venue: Venue, round: Round, ended: Ended): Promise<void>
 }
 
 async function abortIn({ caller }: Venue, context: string, request: MaintainRequest): Promise<RunError | undefined> {
-  const outcome = await runIn(caller, context, request, () => ({}))
+  const outcome = await runIn(caller, context, request, () => ({ receivers: [] }))
   return typeof outcome === 'string' ? lostError(context, outcome) : outcome.error
 }
 
@@ -91,10 +91,8 @@ async function rejectAndEnd(venue: Venue, judge: RoundJudge): Promise<void> {
       fix: 'check the connection, and repeat the abort',
     })
   await endMarks(venue, round, 'Aborted')
-  const error = new RunError('Interrupted', `${cause}, so the command is rejected`, {
-    fix: judge.rejectedError()?.advice.fix,
-  })
-  await notify(venue, { round: round.number, rows: [], ...endingOf({ error }) }, { isDone: false })
+  const ending = abortedEnding(`${cause}, so the command is rejected`, judge.rejectedError()?.advice.fix)
+  await notify(venue, { round: round.number, rows: [], ...ending }, { isDone: false })
 }
 
 /** An abort has no command, so it is about the one that the round had last. */
@@ -123,5 +121,10 @@ export async function abortRound(venue: Venue): Promise<RoundOutcome> {
   await refreshAll(venue)
   // An abort lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
   const rows = (judge ? await readRows(venue, judge) : []).map((row) => ({ ...row, nodes: [], controlNodes: [] }))
-  return { ...endingOf({ error: errors[0] }), round: open?.number, rows, verdict: 'Aborted' }
+  return {
+    ...(errors[0] ? endingOf({ error: errors[0] }) : abortedEnding('')),
+    round: open?.number,
+    rows,
+    verdict: 'Aborted',
+  }
 }

@@ -16,7 +16,7 @@ import { sameStatus } from '../../core/status-equality.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Caller, RunCluster } from '../caller.ts'
 import { updateHistory } from '../history-store.ts'
-import { clusterId } from '../publish.ts'
+import { clusterId, fallbackId } from '../publish.ts'
 import { GRANT_RIGHTS } from '../require-rights.ts'
 import { observePresence } from '../run-lock.ts'
 import { readRun, recordOfChange } from '../run-store.ts'
@@ -100,7 +100,7 @@ export class ClusterWatch {
   async refresh(): Promise<void> {
     await this.#attempt(async () => {
       this.reading = await readCluster(this.cluster, this.#request, this.caller.cancel)
-      this.id ??= await clusterId(this.cluster)
+      this.id ??= (await clusterId(this.cluster)) ?? fallbackId(this.#request, this.cluster)
     })
   }
 

@@ -80,6 +80,11 @@ export interface ClusterRow {
   readonly remarks?: readonly string[]
   /** Why it has failed, is not healthy, or does not answer. */
   readonly why?: string
+  /** Set once only blocked, set-aside or excluded nodes remain there. */
+  readonly isThrough?: true
+  /** The nodes that Kobe keeps cordoned, and those that are not Ready. */
+  readonly cordoned: readonly string[]
+  readonly down: readonly string[]
   /** The nodes that the round has left there. */
   readonly left: readonly NodeAccount[]
   readonly nodes: readonly NodeStanding[]

@@ -17,7 +17,7 @@ import type { Clock } from '../../kube/clock.ts'
 import { ifKubeError } from '../../kube/errors.ts'
 import type { Caller, Outcome } from '../caller.ts'
 import { type ClusterWatch, TICK_MS } from './cluster-watch.ts'
-import type { RoundStop } from './end-round.ts'
+import { isOfRun, type RoundStop } from './end-round.ts'
 import { isOver, updateMark } from './mark-store.ts'
 import type { RoundCaller, RoundRequest } from './round-caller.ts'
 import type { RoundJudge } from './round-judge.ts'
@@ -63,6 +63,7 @@ export class RoundDriver {
   #wake = new AbortController()
   #failedIn: string | undefined
   #finished = 0
+  readonly #runs = new Map<string, Outcome>()
   /** The last wait that the user was told of. */
   #told: string | undefined
   /** Set if a callback has thrown. It is thrown again once the other runs have ended. */
@@ -96,7 +97,14 @@ export class RoundDriver {
       !plan.isDone &&
       new RunError('Interrupted', 'the round was interrupted', { fix: 'repeat your command line', isUnfinished: true })
     const error = this.#stopping.signal.reason ?? (interrupted || undefined)
-    return { isDone: plan.isDone === true, error, failedIn: this.#failedIn, wait: plan.wait, finished: this.#finished }
+    return {
+      isDone: plan.isDone === true,
+      error,
+      failedIn: this.#failedIn,
+      wait: plan.wait,
+      finished: this.#finished,
+      runs: this.#runs,
+    }
   }
 
   /** Executes a plan, and returns false if this process has no more to do. */
@@ -173,8 +181,7 @@ export class RoundDriver {
   #callerFor(seat: Seat, caller: Caller): Partial<Caller> {
     return {
       cancel: AbortSignal.any([caller.cancel, this.#stopping.signal]),
-      // The round calls the heartbeat, because one cluster's success says nothing about the others.
-      receivers: caller.receivers.filter(({ isHeartbeat }) => !isHeartbeat),
+      receivers: caller.receivers.filter((one) => isOfRun(one, this.#options.only)),
       hold: () => holdOf(this.#observe(), seat.watch.context),
       halt: () => {
         const error = this.#options.judge.rejectedError()
@@ -207,6 +214,7 @@ export class RoundDriver {
     if (typeof outcome === 'string') return seat.noteOutage(outcome)
     const { error, finished = 0 } = outcome
     this.#finished += finished
+    this.#runs.set(watch.context, outcome)
     await Promise.race([watch.refresh(), this.#options.clock.after(MAX_REFRESH_MS, this.#stopping.signal)])
     seat.ownFailure = undefined
     // Another process or a freeze has come between the plan and the lock, and the next plan waits for that.

@@ -1,11 +1,13 @@
 /** Builds the table of a round, with a row for each cluster. The result of a round and `kobe node status --file` both print it. */
 
+import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
-import { describeOutcomes, type NodeAccount } from '../../api/node-outcomes.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { describeOutcomes, hasGoneWrong, type NodeAccount, namesOf } from '../../api/node-outcomes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { plural } from '../../base/plural.ts'
-import { leftNodes } from '../../core/maintain/account.ts'
+import { someOf } from '../../base/some-of.ts'
+import { isKeptCordoned, leftNodes } from '../../core/maintain/account.ts'
 import {
   describeControlNodes,
   type NodeStanding,
@@ -28,14 +30,14 @@ import type { RoundJudge } from './round-judge.ts'
 import { inAll, type Venue } from './venue.ts'
 
 /** What the nodes of a cluster say about the change. */
-interface Sighting extends Pick<ClusterRow, 'nodes' | 'controlNodes'> {
+interface Sighting extends Pick<ClusterRow, 'nodes' | 'controlNodes' | 'cordoned' | 'down'> {
   /** The nodes that its unfinished run has left, if it has one. */
   readonly left: readonly NodeAccount[] | undefined
 }
 
 async function sight({ cluster, reading }: ClusterWatch, request: MaintainRequest): Promise<Sighting> {
   const isWorking = (): boolean => reading?.live !== undefined
-  const { nodes: all, now, account } = await readChange(cluster, changeOf(request.options), isWorking)
+  const { nodes: all, now, record, account } = await readChange(cluster, changeOf(request.options), isWorking)
   const olderThanMs = parseDuration(request.options.olderThan)
   const nodes = standingsOf(all, {
     selection: ownSelectors(request.selection, request.options),
@@ -47,7 +49,14 @@ async function sight({ cluster, reading }: ClusterWatch, request: MaintainReques
   const lacking = nodes.filter(
     ({ isControlNode, state }) => request.options.hasDefaultGroup && isControlNode && state !== 'Done',
   )
-  return { nodes, controlNodes: lacking.map(({ name }) => name), left: account && leftNodes(account) }
+  const namesWhere = (test: (node: Node) => boolean): string[] => all.filter(test).map(({ metadata }) => metadata.name)
+  return {
+    nodes,
+    controlNodes: lacking.map(({ name }) => name),
+    cordoned: isWorking() ? [] : namesWhere((node) => isKeptCordoned(node, record)),
+    down: namesWhere((node) => !hasReadyCondition(node)),
+    left: account && leftNodes(account),
+  }
 }
 
 function stateOf({ mark, live, record, failure }: Reading, wave: Wave, round: Round, now: number): ClusterRow['state'] {
@@ -88,6 +97,7 @@ function ofJudgement(
   const { trouble, remarks = [], mark } = judge.judgementOf(watch) ?? {}
   const all = [
     ...remarks,
+    ...(mark?.isCarriedOver && mark.provenAt ? ['Its proof is that of an earlier round'] : []),
     ...(mark?.setback && !mark.isPassed ? [`It had to begin anew, because ${mark.setback}`] : []),
   ]
   return omitUndefined({
@@ -95,6 +105,18 @@ function ofJudgement(
     why: [watch.reading?.failure ?? [], trouble?.message ?? []].flat().join('. ') || undefined,
     remarks: all.length > 0 ? all : undefined,
   })
+}
+
+/** A cluster that holds no later wave has still not finished well if a node has failed there, or if none has the change. */
+function stateOfThrough(
+  own: ClusterRow['state'],
+  left: readonly NodeAccount[],
+  { nodes }: Sighting,
+  judge: RoundJudge,
+): ClusterRow['state'] {
+  if (own === 'Baking') return judge.rejectedError() ? 'Unfinished' : own
+  if (left.some(hasGoneWrong)) return 'Failed'
+  return left.length > 0 && nodes.every(({ state }) => state !== 'Done') ? 'Unfinished' : own
 }
 
 function approvalIn(watch: ClusterWatch, wave: Wave, { round, decisions }: RoundJudge): ClusterRow['approval'] {
@@ -115,7 +137,7 @@ function rowOf(
   } = watch
   const { round } = judge
   if (typeof sighting === 'string' || reading === undefined)
-    return { context, state: 'Unreachable', why: String(sighting), left: [], nodes: [], controlNodes: [] }
+    return { ...UNSEEN, context, state: 'Unreachable', why: String(sighting), left: [] }
   const mark = hasReached(reading.mark, round) ? reading.mark : undefined
   const judged = ofJudgement(watch, judge, stateOf(reading, wave, round, now))
   // A process that was killed has not told the mark which nodes it has left.
@@ -123,16 +145,22 @@ function rowOf(
   return omitUndefined<Omit<ClusterRow, 'wave'>>({
     context,
     ...judged,
+    ...((judged.state === 'Finished' || judged.state === 'Baking') && {
+      isThrough: true,
+      state: stateOfThrough(judged.state, left, sighting, judge),
+    }),
     ...(mark && ofMark(mark, wave, judged.state, now)),
     nodes: reading.mark?.ended ? sighting.nodes : withOutdated(sighting.nodes, round),
     controlNodes: sighting.controlNodes,
+    cordoned: sighting.cordoned,
+    down: sighting.down,
     freeze: reading.freeze,
     approval: approvalIn(watch, wave, judge),
     left: judged.state === 'Working' ? [] : left,
   })
 }
 
-const UNSEEN: Sighting = { nodes: [], controlNodes: [], left: undefined }
+const UNSEEN: Sighting = { nodes: [], controlNodes: [], cordoned: [], down: [], left: undefined }
 
 /** Returns the table from the clusters' last readings, and gives up on a cluster whose nodes do not arrive in time. */
 export async function readRows(venue: Venue, judge: RoundJudge): Promise<ClusterRow[]> {
@@ -154,30 +182,34 @@ export async function readRows(venue: Venue, judge: RoundJudge): Promise<Cluster
   )
 }
 
+/** Names the nodes that lack the change although the round is through with their cluster, unless it has left them. */
+function describeLacking({ isThrough, state, nodes, left, controlNodes, cordoned, down }: ClusterRow): string[] {
+  const named = new Set([...namesOf(left), ...controlNodes])
+  const lacking =
+    isThrough || state === 'Idle' ? nodes.filter((one) => one.state !== 'Done' && !named.has(one.name)) : []
+  const titleOf = ({ name, state: own, outcome }: NodeStanding): string => {
+    if (down.includes(name)) return 'Down, and without the change'
+    if (outcome !== 'Pending') return outcome
+    return own === 'Excused' && !cordoned.includes(name)
+      ? 'Younger than olderThan, and not overdue yet'
+      : 'Without the change'
+  }
+  return [...Map.groupBy(lacking, titleOf)].map(([title, same]) => `${title}: ${someOf(same.map(({ name }) => name))}`)
+}
+
 /** Returns what a row says beyond its state. */
-export function remarksOf({
-  bakesUntil,
-  freeze,
-  why,
-  left,
-  nodes,
-  controlNodes,
-  approval,
-  remarks = [],
-}: ClusterRow): string[] {
-  const excused = nodes.filter(({ state }) => state === 'Excused').length
-  const young =
-    excused > 0 ? `${plural(excused, 'node is', 'nodes are')} younger than olderThan, and not overdue yet` : undefined
-  const control = controlNodes.length > 0 ? describeControlNodes(controlNodes) : undefined
+export function remarksOf(row: ClusterRow): string[] {
+  const { state, bakesUntil, freeze, why, left, controlNodes, cordoned, approval, remarks = [] } = row
   return [
-    bakesUntil && `until ${bakesUntil}`,
+    state === 'Baking' ? `until ${bakesUntil}` : undefined,
     freeze,
     approval && { Missing: 'it needs an approval', Given: 'it is approved' }[approval],
     why,
     ...remarks,
     ...describeOutcomes(left),
-    young,
-    control,
+    ...describeLacking(row),
+    cordoned.length > 0 ? `Still cordoned: ${someOf(cordoned)}` : undefined,
+    controlNodes.length > 0 ? describeControlNodes(controlNodes) : undefined,
   ].filter((part) => part !== undefined)
 }
 

@@ -38,8 +38,8 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
     name: 'a night that its window ends pages somebody',
     breaks: 'NoFalseAlarm',
     file: 'src/core/maintain/ending.ts',
-    find: '(hasProgress ? sound : stuck)',
-    replace: 'stuck',
+    find: '!hasProgress && !onlyWaits',
+    replace: 'true',
     worlds: ['6'],
   },
 ]

@@ -42,11 +42,12 @@ function untruthsInMessages(night: Night): Findings {
   ]
 }
 
-/** The last turn of a node may be that of the urgent change, about which `--change scheduled` says nothing. */
+/** The last success of a node may be that of the urgent change, about which `--change scheduled` says nothing. */
 function untruthsInStores({ statuses: [nodes = [], standings = []], history }: Night, { faults }: Month): Findings {
+  const urgent = history.flatMap((one) => (one.change === 'urgent' ? one.nodes.map(({ node }) => node) : []))
   const differing = nodes.filter(
-    ({ name, change, succeededAt }) =>
-      change === 'scheduled' && succeededAt !== standings.find((one) => one.name === name)?.succeededAt,
+    ({ name, succeededAt }) =>
+      !urgent.includes(name) && succeededAt !== standings.find((one) => one.name === name)?.succeededAt,
   )
   const parts = history.flatMap((entry) => [entry, ...(entry.earlier ?? [])].map((part) => ({ ...entry, ...part })))
   const outdated = parts.filter(

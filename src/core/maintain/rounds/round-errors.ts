@@ -1,5 +1,6 @@
 /** Builds the errors with which a process leaves a round, each with the ways on. */
 
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { RunError, unfinished } from '../maintain-request.ts'
 import { describeRejection, type Rejection } from './decisions.ts'
 import type { Trouble } from './judge-cluster.ts'
@@ -27,6 +28,7 @@ export function rejectedError(rejection: Rejection, { approveLine, usesRoundStar
     'the command is rejected, so no node gets it',
     describeRejection(rejection),
     ways.join('; '),
+    { reason: NodeReason.LastRestartFailed },
   )
 }
 
@@ -36,6 +38,7 @@ export const failedRunError = (context: string, failure: string | undefined): Ru
     `the run in ${context} has failed`,
     failure,
     `see \`kobe node status --context ${context}\`, and remove the cause; ${REPEAT}`,
+    { reason: NodeReason.LastRestartFailed },
   )
 
 export function troubleError(context: string, { message, mayBeApproved }: Trouble, { approveLine }: Wording): RunError {
@@ -45,6 +48,7 @@ export function troubleError(context: string, { message, mayBeApproved }: Troubl
     'no further node gets the change',
     `${context} is not healthy: ${message}`,
     `repair ${context}; ${REPEAT}, or ${other}`,
+    { reason: NodeReason.Unhealthy },
   )
 }
 
@@ -63,12 +67,14 @@ export function unprovenError(context: string, wave: number, mark: RoundMark | u
       `the command has succeeded on no node in ${context}`,
       'each of its nodes is skipped, blocked or not selected, so a later wave would get an untested command',
       `let one of its nodes get the command; ${REPEAT}`,
+      { reason: NodeReason.WaveWaiting },
     )
   return unfinished(
     'Failed',
     `the change cannot be proven in ${context}`,
     'no pod that Kobe moved has run on a changed node there, so a later wave would get an untested command',
     `run a replicated workload on two or more of its workers, or set \`requireProof: false\` for wave ${wave}`,
+    { reason: NodeReason.WaveWaiting },
   )
 }
 
@@ -78,6 +84,7 @@ export const voidError = (context: string, wave: number, mark: RoundMark | undef
     `the proof in ${context} is void again`,
     `${mark?.setback}, so they do not last through the bake time`,
     `find out whether the command makes them go; if it does not, give wave ${wave} \`requireProof: false\`, or approve a shorter \`bakeTime\``,
+    { reason: NodeReason.WaveWaiting },
   )
 
 export const closedGateError = (contexts: readonly string[]): RunError =>

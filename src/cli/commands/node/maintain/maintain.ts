@@ -145,7 +145,7 @@ function callerAt(terminal: Terminal): Omit<Caller, 'receivers'> {
     capture: (call, mergesStreams) => captureCommand(ofCommands, { ...call, cluster: commandCluster }, mergesStreams),
     follow: followerOf(terminal),
     causeOf: (ended) => causeText(context, ended),
-    keepReport: (conclusion) => writeReport(terminal, conclusion),
+    keepReport: (conclusion, run) => writeReport(terminal, conclusion, run),
     showOutcome: (outcome) => printOutcome(terminal, outcome),
   }
 }

@@ -2,10 +2,14 @@
 
 import { accessSync, constants, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { formatTimestamp } from '../../../../api/timestamp.ts'
+import { ConditionType } from '../../../../api/v1alpha1/conditions.ts'
+import { type NodeOperation, withNodeOperationDefaults } from '../../../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { KobeError } from '../../../../client/errors.ts'
 import { saveFile, writing } from '../../../../client/save-file.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
+import { MAINTAINED_CLUSTER } from '../../../../core/nodes/state/command.ts'
 import { operationReport } from '../../../../http/operations/operation-report.ts'
 import type { Conclusion } from '../../../../runs/caller.ts'
 import { usageError } from '../../../user-error.ts'
@@ -42,37 +46,64 @@ function trySave(path: string, text: string): string | undefined {
   }
 }
 
+/** Returns what stands in a report for the operation of a run that has begun none. */
+function standInFor({ verdict, reason, message }: Conclusion, name: string, time: string): NodeOperation {
+  const phase = verdict === 'Succeeded' ? 'Succeeded' : 'Failed'
+  const { namespace, name: cluster } = MAINTAINED_CLUSTER
+  const ready = {
+    type: ConditionType.Ready,
+    status: phase === 'Succeeded' ? 'True' : 'False',
+    reason,
+    message,
+    lastTransitionTime: time,
+  } as const
+  const draft = withNodeOperationDefaults({
+    metadata: { namespace, name },
+    spec: { type: 'Rollout', strategy: 'Restart', clusterRef: { name: cluster } },
+  })
+  const status = { phase, message, startedAt: time, finishedAt: time, conditions: [ready], gaps: {} } as const
+  return { ...draft, metadata: { namespace, name, uid: '', creationTimestamp: time }, status }
+}
+
 /** Writes the report of a run. The run's remedy replaces that of the operation, which names commands that need a Kobe server. */
-export function writeReport({ context, request, cluster }: Terminal, conclusion: Conclusion): void {
-  const { verb, reportFile, program } = request
-  const { record, operation, timeline, result, account, verdict } = conclusion
-  if (operation === undefined || record === undefined) return
-  const whole = operationReport(operation, timeline, cluster.clock.now())
-  const { id, startedAt, parts = [] } = record
+export function writeReport({ context, request, cluster }: Terminal, conclusion: Conclusion, run: string): void {
+  const { verb, reportFile, program, mode, options } = request
+  const { record, operation, timeline, result, account, verdict, error } = conclusion
+  // A resume that has not begun leaves its file free, so that the same line can be repeated.
+  if (operation === undefined && (reportFile === undefined || mode === 'resume')) return
+  const now = cluster.clock.now()
+  const whole = operationReport(operation ?? standInFor(conclusion, run, formatTimestamp(now)), timeline, now)
+  const { startedAt = formatTimestamp(now), parts = [] } = record ?? {}
   const report: RunReport = {
     ...whole,
     operation: omitUndefined({
-      ...withEarlierGaps(whole.operation, record),
+      ...withEarlierGaps(whole.operation, record ?? {}),
       cluster: cluster.context,
       startedAt,
       requestedBy: parts[0] && describeUser(parts[0]),
-      remedy: result && operation.status?.phase === 'Failed' ? conclusion.remedy : undefined,
+      remedy: error?.advice.fix,
     }),
     parts,
-    changes: [record.options.change ?? []].flat(),
+    changes: [(record?.options ?? options).change ?? []].flat(),
     // The report names only the program, because the command's arguments may contain secrets.
     request: `${verb === 'retire' ? 'Retire' : 'Drain'} each node${program && `, and run ${program} for it`}`,
     omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],
     verdict,
-    ...(result &&
-      account && { counts: describeCounts(account, result), outcomes: account.nodes, systems: result.systems }),
+    ...(account && { counts: describeCounts(account, result), outcomes: account.nodes }),
+    ...(result && { systems: result.systems }),
   }
-  saveReport(context, report, id, reportFile)
+  // A year of nights without work would crowd the folder of the kept reports.
+  saveReport(context, report, operation && run, reportFile)
 }
 
-function saveReport(context: Terminal['context'], report: RunReport, id: string, reportFile: string | undefined): void {
+function saveReport(
+  context: Terminal['context'],
+  report: RunReport,
+  id: string | undefined,
+  reportFile: string | undefined,
+): void {
   const json = `${JSON.stringify(report, null, 2)}\n`
-  const notKept = trySave(keptReportPath(context, id), json)
+  const notKept = id && trySave(keptReportPath(context, id), json)
   if (reportFile === undefined) {
     if (notKept !== undefined) context.output.hint(`the report is not kept: ${notKept}`)
     return

@@ -19,7 +19,7 @@ import { viewOfRun } from './show-progress.ts'
 import { isText, type Terminal } from './terminal.ts'
 
 /** Returns the account as the terminal and the report print it. Both list the cordons themselves, with their causes. */
-export function describeCounts(account: Account, { doneWithOtherCommand, resumable }: RunResult): string {
+export function describeCounts(account: Account, { doneWithOtherCommand, resumable }: Partial<RunResult> = {}): string {
   const how = resumable ? 'resume with --retry NODE' : 'start a new run that names it with --node'
   const advice = doneWithOtherCommand
     ? ` An outdated node got an earlier command. To give it the present one, ${how}.`
@@ -39,15 +39,16 @@ function describeLeft({ account, error, remedy }: Outcome): string[] {
 
 export async function printOutcome(terminal: Terminal, outcome: Outcome): Promise<void> {
   const { context } = terminal
-  const { abort, record, result, account, verdict, undelivered = [] } = outcome
+  const { abort, record, result, account, verdict, reason, undelivered = [] } = outcome
   if (abort) return await printAbort(terminal, abort)
   for (const line of isText(context) ? describeLeft(outcome) : []) context.output.line(line)
-  if (!record || !result || !account) return
-  const { nodes, dueNext, controlNodes } = account
-  const missed = undelivered.length > 0 && { undelivered }
+  const { nodes, dueNext, controlNodes } = account ?? {}
+  const ending = { event: 'result', verdict, reason, nodes, dueNext, controlNodes }
   if (context.format === 'json')
-    context.output.event({ event: 'result', verdict, nodes, dueNext, controlNodes, ...result, ...missed })
-  if (isText(context)) printSummary({ ...terminal, ...outcome, record }, result, describeCounts(account, result))
+    context.output.event({ ...ending, ...result, ...(undelivered.length > 0 && { undelivered }) })
+  if (!isText(context) || !record || !result || !account) return
+  if (outcome.operation) printSummary({ ...terminal, ...outcome, record }, result, describeCounts(account, result))
+  else for (const one of result.cordoned) context.output.line(describeCordoned(one))
 }
 
 function printSummary(run: Run, result: RunResult, counts: string): void {

@@ -3,7 +3,6 @@
 import type { NodeOperation } from '../../../../api/v1alpha1/node-operation.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
 import type { RunRecord } from '../../../../core/maintain/record.ts'
-import { HELD_BY_ROUND } from '../../../../core/maintain/requests.ts'
 import { operationView } from '../../../../http/operations/operation-view.ts'
 import type { Caller } from '../../../../runs/caller.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
@@ -39,7 +38,7 @@ function listenForSignals({ context, ending, cluster: { clock } }: Terminal): ()
  */
 export function withEarlierGaps<View extends Pick<OperationView, 'gaps'>>(
   view: View,
-  { earlierGaps = [] }: RunRecord,
+  { earlierGaps = [] }: Pick<RunRecord, 'earlierGaps'>,
 ): View {
   const { gaps } = view
   if (gaps === undefined || earlierGaps.length === 0) return view
@@ -57,7 +56,7 @@ export function viewOfRun(operation: NodeOperation, record: RunRecord, { context
   return {
     ...withEarlierGaps(own, record),
     cluster: context,
-    ...(own.phase === 'Frozen' && !own.message?.includes(HELD_BY_ROUND) && { remedy: UNFREEZE }),
+    ...(own.phase === 'Frozen' && !!record.acknowledged?.length && { remedy: UNFREEZE }),
   }
 }
 

@@ -197,9 +197,9 @@ export async function printRoundResult(
   outcome: RoundOutcome,
 ): Promise<void> {
   const { output, format } = context
-  const { round, verdict, rows, unwatched, waitsFor } = outcome
+  const { round, verdict, reason, rows, unwatched, waitsFor } = outcome
   if (verdict === undefined) return
-  const view = { change: request.options.change, round, verdict, unwatched, waitsFor, clusters: rows }
+  const view = { change: request.options.change, round, verdict, reason, unwatched, waitsFor, clusters: rows }
   if (format === 'json') return output.event({ event: 'round', ...view })
   await output.result(view, () => {
     printRows(context, rows)

@@ -8,7 +8,7 @@ import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
 import { accountOf, describeAccount, doneNodes } from '../../../../core/maintain/account.ts'
-import { type LastTurn, lastSuccessOf, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
+import { lastSuccessOf, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
 import { isSuspectOfRun, leftCordonsOf } from '../../../../core/maintain/node-changes.ts'
 import { describeUser } from '../../../../core/maintain/parts.ts'
 import { receiptsOf } from '../../../../core/maintain/receipts.ts'
@@ -102,15 +102,28 @@ function printWaiting({ output }: CommandContext, run: RunView | undefined): voi
   if (run) output.say('', `The scheduled run ${run.name} of ${run.change} waits for it. ${run.summary}.`)
 }
 
+/** The receipt of the last turn's run has what the account has found since, such as that the node is outdated. */
 function nodeView(node: Node, now: number) {
-  const { command: _ofRun, ...turn } = lastTurnOf(node) ?? {}
-  const receipt = receiptsOf(node).find(({ run }) => run === lastTurnOf(node)?.run)
+  const receipts = receiptsOf(node)
+  const last = receipts.findLast(({ run }) => run === lastTurnOf(node)?.run)
+  const { time, seconds, run, change, user, reason, cause } = last ?? {}
+  const outcome = isSuspectOfRun(node) ? 'Suspect' : last?.outcome
+  const successes =
+    outcome === 'Suspect' || outcome === 'Outdated' ? [] : receipts.flatMap((one) => lastSuccessOf(one, now) ?? [])
   return {
-    name: node.metadata.name,
-    ready: hasReadyCondition(node),
-    ...(turn as Partial<LastTurn>),
-    succeededAt: lastSuccessOf(lastTurnOf(node), now),
-    outcome: isSuspectOfRun(node) ? 'Suspect' : (receipt ?? lastTurnOf(node))?.outcome,
+    ...{
+      name: node.metadata.name,
+      ready: hasReadyCondition(node),
+      time,
+      seconds,
+      run,
+      change,
+      user,
+      reason,
+      outcome,
+      cause,
+    },
+    succeededAt: successes.sort().at(-1),
     cordonedFor: leftCordonsOf(node).join(' and ') || undefined,
   }
 }
