@@ -9,7 +9,7 @@ import type { Node } from '../api/builtin/node.ts'
 import { parseDuration } from '../api/duration.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../base/error-message.ts'
-import { withChangedRetried } from '../core/maintain/changed-command.ts'
+import { someOf } from '../base/some-of.ts'
 import { joinDigest } from '../core/maintain/command-digest.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/complete-plan.ts'
 import { refuseEarlierSuspects } from '../core/maintain/earlier-suspects.ts'
@@ -17,8 +17,9 @@ import { aheadOf, changeOfRequest } from '../core/maintain/going-ahead.ts'
 import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/next-night.ts'
 import { withPart } from '../core/maintain/parts.ts'
-import { type Circumstances, newIdentity, newRecord, recordToResume } from '../core/maintain/prepare.ts'
+import { type Circumstances, newIdentity, newRecord, recordToResume, saltOf } from '../core/maintain/prepare.ts'
 import { isFinished, type RunRecord, roomOf } from '../core/maintain/record.ts'
+import { suspectsToRepair, withChangedRetried } from '../core/maintain/repair.ts'
 import { RUN_RIGHTS } from '../core/maintain/rights.ts'
 import { untouchableNodes, valuesOf } from '../core/maintain/targets.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
@@ -53,7 +54,7 @@ export async function performRun(request: MaintainRequest, cluster: RunCluster, 
   const session = { ...known, notifier: await notifierOf(known) }
   try {
     await requireRights(session, RUN_RIGHTS)
-    const end = endOfWork(session)
+    const end = await endOfWork(session)
     const { request: resolved, ...found } = await findRun(session)
     if (request.mode === 'abort') return await publish(session, await abortRun(session, found.stored))
     return await planAndRun({ ...session, ...end, request: withChangedRetried(resolved, found.stored?.record) }, found)
@@ -143,13 +144,27 @@ function recordOf(session: Session, { stored, overtaken }: Found, nodes: readonl
   return overtaken?.record ? aheadOf(record, overtaken.record, nodes, circumstances.now) : record
 }
 
-async function planAndRun(session: Session, found: Found): Promise<Outcome> {
-  const { caller, request, cluster, lock } = session
+function withRepairs(session: Session, record: RunRecord | undefined, nodes: readonly Node[]): Session {
+  const { request, caller, id } = session
+  const salt = saltOf({ ...record?.options, ...request.options }, record?.id ?? id)
+  const suspects = suspectsToRepair(request, record, nodes, () => circumstancesOf(session, nodes).digestFor(salt))
+  if (suspects.length === 0) return session
+  caller.say('Info', `The command has changed since it broke ${someOf(suspects)}, so it runs there first.`)
+  return { ...session, request: { ...request, retry: [...request.retry, ...suspects] } }
+}
+
+async function planAndRun(asked: Session, found: Found): Promise<Outcome> {
+  const { caller, cluster, lock } = asked
   const { stored } = found
-  const nodes = await listNodesFor(cluster.client, changeOfRequest(request), (text) => caller.say('Warning', text))
-  requireWorkersToSkip(session, stored, nodes)
+  const nodes = await listNodesFor(cluster.client, changeOfRequest(asked.request), (text) =>
+    caller.say('Warning', text),
+  )
+  requireWorkersToSkip(asked, stored, nodes)
+  const session = withRepairs(asked, stored?.record, nodes)
+  const { request } = session
   const record = recordOf(session, found, nodes)
-  await refuseRejected(session, record)
+  // Only a node that a person has named gets a rejected command.
+  await refuseRejected(asked, record)
   await requirePlaceholders(session, roomOf(record.options))
   const store = new RunStore(cluster.client, lock, record, found)
   const checks = new RunChecks(session, record.options)

@@ -23,21 +23,35 @@ export interface Session {
   readonly endsWithWindow?: boolean
 }
 
+export type WorkTime = Pick<Session, 'until' | 'endsWithWindow'>
+
+async function awaitOpening(
+  { request, cluster: { clock }, caller }: Pick<Session, 'request' | 'cluster' | 'caller'>,
+  at: number,
+): Promise<void> {
+  if (request.isDryRun || clock.now() >= at) return
+  caller.say('Wait', `waiting for the window, which opens at ${describeOpening(request, at)}`)
+  while (clock.now() < at && !caller.cancel.aborted) await clock.after(at - clock.now(), caller.cancel)
+  caller.cancel.throwIfAborted()
+}
+
+/** A scheduler's clock may be ahead of the API server's, and a pod may start sooner than expected. */
+const MAX_WINDOW_WAIT_MS = 600_000
+
 /**
- * Returns the time after which no node begins. It does not count from the start of the process, which may be late.
+ * Waits for a window that is about to open, and returns the time after which no node begins. That does not count from the start of the process, which may be late.
  * @throws RunError if no window is open, unless the request takes no node.
  */
-export function endOfWork({
-  request,
-  cluster,
-  caller,
-}: Pick<Session, 'request' | 'cluster' | 'caller'>): Pick<Session, 'until' | 'endsWithWindow'> {
+export async function endOfWork(session: Pick<Session, 'request' | 'cluster' | 'caller'>): Promise<WorkTime> {
+  const { request, cluster, caller } = session
   const { windows, isDryRun, mode } = request
   const [until, now] = [caller.until(), cluster.clock.now()]
   const [next] = union(windows.flatMap((window) => occurrences(window, { start: now, end: now + SEARCH_MS })))
   if (windows.length === 0 || mode === 'abort') return { until }
-  if (next?.start === now)
+  if (next !== undefined && next.start <= now + MAX_WINDOW_WAIT_MS) {
+    await awaitOpening(session, next.start)
     return next.end <= (until ?? next.end) ? { until: next.end, endsWithWindow: true } : { until }
+  }
   const why = next && `the next one opens at ${describeOpening({ windows }, next.start)}`
   if (!isDryRun)
     throw new RunError('OutsideWindow', 'no window is open', {

@@ -4,7 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import { someOf } from '../../base/some-of.ts'
 import { coversScripts, isSameCommand } from './command-digest.ts'
 import { hasSucceeded } from './command-stage.ts'
-import { howToRepeat, type MaintainRequest, type NextLine, refusal, resumeFlags } from './maintain-request.ts'
+import { type MaintainRequest, refusal } from './maintain-request.ts'
 import { suspectsOfRun } from './node-changes.ts'
 import { standingOf } from './receipts.ts'
 import { type CommandRecord, changeOf, isFinished, isSetAside, isWrittenOff, type RunRecord } from './record.ts'
@@ -100,43 +100,4 @@ export function refuseCorrectedChange(change: string, present: string, had: read
     'add --retry-changed to give every node the present command, or restore the former one; nothing was changed',
     { next: { retryChanged: true } },
   )
-}
-
-/** Adds every node whose command has run to the nodes to retry, if the request has `--retry-changed`. */
-export function withChangedRetried(request: MaintainRequest, record: RunRecord | undefined): MaintainRequest {
-  const spared = [...request.assumeDone, ...(request.options.skip ?? []), ...(record?.options.skip ?? [])]
-  const changed = [...((request.retriesChanged && record?.commands) || [])].flatMap(([name, command]) =>
-    command.outcome === undefined || spared.includes(name) ? [] : name,
-  )
-  return changed.length === 0 ? request : { ...request, retry: [...new Set([...request.retry, ...changed])] }
-}
-
-export interface Repair {
-  readonly advice: string
-  readonly next: NextLine
-}
-
-/** Returns how to run a corrected command on the suspect nodes, or on all changed nodes if nothing speaks for those. */
-export function repairOfNodes(request: MaintainRequest, record: RunRecord, suspects: readonly string[]): Repair {
-  const { commands, operation } = record
-  const finished = [...commands].flatMap(([name, one]) => (isFinished(one) ? name : []))
-  const others = suspects.length === 0 ? finished : nodesWithSameCommand(record, suspects)
-  const retriesAll = suspects.length === 0 || (others.length > 0 && operation?.result?.isChangeInDoubt === true)
-  const retries = [...suspects.flatMap((name) => ['--retry', name]), ...(retriesAll ? ['--retry-changed'] : [])]
-  const aboutOthers = retriesAll
-    ? 'where the failing workload was never tried, so --retry-changed corrects those too'
-    : 'and --retry-changed would correct those too'
-  const choices =
-    suspects.length === 0
-      ? [
-          `if the command is the cause, correct it and run it again on ${someOf(others)} with ${resumeFlags(request)} --retry-changed`,
-          `otherwise ${howToRepeat(request)}`,
-        ]
-      : [
-          `continue with ${resumeFlags(request)} ${retries.join(' ')} and a corrected command`,
-          ...(others.length === 0 ? [] : [`it has also run on ${someOf(others)}, ${aboutOthers}`]),
-          'if you have repaired a node by hand or accept it as it is, use --assume-done in place of --retry',
-        ]
-  const next = { resume: true, retry: suspects, ...(retriesAll && { retryChanged: true }) } as const
-  return { advice: [...choices, 'or give up with --abort'].join('; '), next }
 }

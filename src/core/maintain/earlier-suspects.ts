@@ -4,6 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import { named } from '../nodes/state/problem.ts'
 import { invalid, type MaintainRequest, refusal } from './maintain-request.ts'
 import { assumedDone, isChosen, isSuspectOfRun, suspectsOfRun } from './node-changes.ts'
+import { receiptFor } from './receipts.ts'
 import { isSkipped, type RunRecord } from './record.ts'
 
 /** Returns the commands with which a new run begins: those of the suspect nodes that the user has repaired by hand. */
@@ -30,10 +31,16 @@ export function refuseEarlierSuspects(request: MaintainRequest, record: RunRecor
   )
   if (suspects.length === 0 || record.options.retirement || record.options.drill) return
   const options = suspects.map((name) => `--node ${name}`).join(' ')
+  const { change } = request.options
+  const isOfChange = (node: Node): boolean => !!change && receiptFor(node, change)?.outcome === 'Suspect'
+  const correct =
+    nodes.every((node) => !suspects.includes(node.metadata.name) || isOfChange(node)) && request.isScheduled
+      ? 'correct the command, and repeat your command line'
+      : `run a corrected command with ${options} and without --scheduled`
   throw refusal(
     `an earlier run has probably broken ${named(suspects)}`,
     'the same command would probably break the next node too',
-    `run a corrected command with ${options} and without --scheduled, or repair and uncordon ${named(suspects)}`,
+    `${correct}, or repair and uncordon ${named(suspects)}`,
     { skip: { nodes: suspects, resumes: false } },
   )
 }

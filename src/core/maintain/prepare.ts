@@ -11,7 +11,6 @@ import {
   appliedCommands,
   nodesWithOtherCommand,
   refuseCorrectedChange,
-  repairOfNodes,
   withChangedCommand,
   withDigest,
 } from './changed-command.ts'
@@ -32,7 +31,8 @@ import {
   unfinishedCommands,
   verbOf,
 } from './record.ts'
-import { interruptedTest, resumedRecord } from './resume.ts'
+import { repairOfNodes, repeatableAt, resumedWithRepeats } from './repair.ts'
+import { interruptedTest } from './resume.ts'
 import { chooseNodes, refuseGrownPool, refuseSuspects, withStoredRetirement } from './retirement-checks.ts'
 import { unreachableChosenNodes } from './retirement-stage.ts'
 import { withoutTimesAhead } from './stored-times.ts'
@@ -241,7 +241,7 @@ export function recordToResume(
       `${stray} has no unfinished command, and is not suspect`,
       `nodes that you can name: ${[...open, ...unreachable].join(', ') || 'none'}; --retry takes any node of the run`,
     )
-  const resumed = resumedRecord(before, nodes, withStoredRetirement(request, before), now)
+  const resumed = resumedWithRepeats(before, nodes, withStoredRetirement(request, before), now)
   const record = withCommandOf(request, resumed, circumstances)
   // A suspect node that passes its test would count as done, although it got other arguments.
   const isOutdated = isRepeatable(request) && nodesWithOtherCommand(record).length > 0
@@ -268,10 +268,14 @@ function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writ
   if (unknown.length === 0) return
   const nodes = unknown.map(([name]) => name)
   const choices = nodes.map((name) => `--retry ${name} or --assume-done ${name}`).join(', and ')
+  const at = Math.max(...unknown.map(([, command]) => repeatableAt(record, command)))
+  const byItself = request.isScheduled
+    ? `; otherwise the schedule runs it again after ${formatTimestamp(at)}, once the node is Ready`
+    : ''
   throw refusal(
     'a command of this run may still be running',
     unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
-    `check the node, and ${writer}; then add ${isRepeatable(request) ? `${resumeFlags(request)} and ` : ''}${choices}`,
+    `check the node, and ${writer}; then add ${isRepeatable(request) ? `${resumeFlags(request)} and ` : ''}${choices}${byItself}`,
     { next: { resume: true, retry: nodes }, skip: { nodes, resumes: true } },
   )
 }

@@ -8,7 +8,6 @@ import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { type Account, doneNodes, leftNodes, suspectsOf } from './account.ts'
-import { type Repair, repairOfNodes } from './changed-command.ts'
 import { commandsThatMayRun, describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
 import { failedTurns } from './failures.ts'
 import {
@@ -23,6 +22,7 @@ import {
 } from './maintain-request.ts'
 import { nodesDownAgain } from './node-changes.ts'
 import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from './record.ts'
+import { type Repair, repairOfNodes } from './repair.ts'
 import { describeRequest, type RunRequests } from './requests.ts'
 import { howToReplaceSuspects } from './retirement-checks.ts'
 import { RUNS_KOBE } from './targets.ts'
@@ -64,11 +64,12 @@ function howToGoOn(end: Released): string {
   const leftOut = record.operation?.result?.leftOut?.filter(({ reason }) => reason !== NodeReason.WindowClosed) ?? []
   const notBack = nodesNotBack(end)
   const also = isRepeatable(request) ? `${resumeFlags(request)} and ` : ''
+  const until = request.isScheduled ? ', until twice --command-timeout has passed' : ''
   const choices = unfinishedCommands(record).map(([name, command]) => {
     const flags = `${also}--retry ${name} or --assume-done ${name}`
     if (leftOut.some((one) => one.name === name)) return `${name} stays cordoned until a run that can take it`
     if (command.vanished) return `that goes on without ${name}`
-    if (mayStillRun(command)) return `${name} also needs ${flags}`
+    if (mayStillRun(command)) return `${name} also needs ${flags}${until}`
     if (notBack.includes(name)) return `that waits for ${name} again, unless you add ${also}--skip ${name}`
     return hasSucceeded(command)
       ? `that waits for ${name} again, unless you add ${flags}`

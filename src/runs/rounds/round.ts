@@ -25,7 +25,7 @@ import {
   withRoundStart,
 } from '../../core/maintain/rounds/round-mark.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
-import { endOfWork, refuseLiveRun } from '../session.ts'
+import { endOfWork, refuseLiveRun, type WorkTime } from '../session.ts'
 import { approve } from './approve.ts'
 import { abortRound, closeRound } from './close-round.ts'
 import { endRound, type RoundStop } from './end-round.ts'
@@ -159,11 +159,7 @@ const roleOf = ({ request }: RoundRequest): Role => (request.isDryRun ? 'Preview
 const startOf = ({ first }: Venue, { decisions, round }: RoundJudge, isRetry: boolean): Decisions =>
   decisionsOfStart(decisions, round, isRetry, formatTimestamp(first.cluster.clock.now()))
 
-async function planAndDrive(
-  venue: Venue,
-  judge: RoundJudge,
-  time: ReturnType<typeof endOfWork>,
-): Promise<RoundOutcome> {
+async function planAndDrive(venue: Venue, judge: RoundJudge, time: WorkTime): Promise<RoundOutcome> {
   const { asked, caller, first } = venue
   const { request } = asked
   const former = judge.round
@@ -204,11 +200,7 @@ async function judgeFormer(venue: Venue, judge: RoundJudge): Promise<void> {
 }
 
 /** What has happened since the last process is judged first, and stored even if the user then declines the plan. */
-async function judgeAndDrive(
-  venue: Venue,
-  judge: RoundJudge,
-  time: ReturnType<typeof endOfWork>,
-): Promise<RoundOutcome> {
+async function judgeAndDrive(venue: Venue, judge: RoundJudge, time: WorkTime): Promise<RoundOutcome> {
   const { asked, caller } = venue
   const unwatched = describeUnwatched(venue, judge.round)
   if (unwatched) caller.say('Info', `${unwatched}.`)
@@ -228,7 +220,9 @@ async function maintain(venue: Venue): Promise<RoundOutcome> {
   for (const { context, reading } of watches)
     if (context === (only ?? context)) refuseLiveRun(reading?.live && `in ${context}, ${reading.live}`)
   if (request.mode === 'abort') return await abortRound(venue)
-  const time = endOfWork({ request, ...first })
+  const time = await endOfWork({ request, ...first })
+  // The window may have opened only after a wait.
+  if (request.windows.length > 0) await refreshAll(venue)
   await awaitNodes(venue)
   const judge = new RoundJudge(asked, watches, findRound(venue), roleOf(asked))
   return await judgeAndDrive(venue, judge, time).finally(() => judge.leave())
