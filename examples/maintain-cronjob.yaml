@@ -30,18 +30,23 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      # The next night continues the run.
-      backoffLimit: 0
+      # Kobe exits with 15 when only its own node is left, and the second pod patches that one from elsewhere. After any
+      # other failure, the next night continues the run.
+      backoffLimit: 1
+      podFailurePolicy:
+        rules:
+          - { action: FailJob, onExitCodes: { operator: NotIn, values: [15] } }
       # A pod that cannot start must not keep the later nights from beginning. This leaves the last command time to finish.
       activeDeadlineSeconds: 21600
       template:
         metadata:
-          # An eviction during a command would leave its outcome unknown, and every later night would be refused.
+          # An eviction during a command would leave its outcome unknown, and that node cordoned until the next night.
           annotations:
             cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
             karpenter.sh/do-not-disrupt: "true"
         spec:
           serviceAccountName: kobe-maintain
+          priorityClassName: kobe-maintain
           restartPolicy: Never
           securityContext: { runAsNonRoot: true, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
           containers:
@@ -67,7 +72,8 @@ spec:
                 - "{node}"
               envFrom: [{ secretRef: { name: notify } }]
               env:
-                # Kobe leaves out the node that it runs on. A night on which the pod lands elsewhere patches that node.
+                # Kobe leaves out the node that it runs on, and hands it to the Job's next pod.
+                - { name: KOBE_HAND_OVER, value: "true" }
                 - { name: KOBE_NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
               resources: { requests: { cpu: 100m, memory: 256Mi } }
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
@@ -78,3 +84,10 @@ spec:
             - { name: patch, configMap: { name: patch } }
             # The mode is 0440, so that only the pod's group may read the key.
             - { name: ssh, secret: { secretName: ssh, defaultMode: 288 } }
+---
+# A pod that Kobe has evicted must not preempt Kobe's own. Give it a higher value than your workloads have.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata: { name: kobe-maintain }
+value: 1000000000
+preemptionPolicy: Never

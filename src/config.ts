@@ -45,6 +45,8 @@ export interface Environment {
   readonly syncArch?: string
   /** `KOBE_NODE_NAME`: the Node this process runs on (downward API, `spec.nodeName`). Node operations handle it last. */
   readonly nodeName?: string
+  /** `KOBE_HAND_OVER=true`: the pod's Job starts a next pod after the exit code 15. */
+  readonly handsOver: boolean
   /** `KOBE_STATE_DIR`, default `.kobe` in the working directory. */
   readonly stateDir: string
   /** Whether the process runs in a pod, which is the case if `KUBERNETES_SERVICE_HOST` is set. */
@@ -88,6 +90,7 @@ export function readEnvironment(env: Variables): Environment {
     ...optional('syncImage', env['KOBE_SYNC_IMAGE']),
     ...optional('syncArch', env['KOBE_SYNC_ARCH']),
     ...optional('nodeName', env['KOBE_NODE_NAME']),
+    handsOver: env['KOBE_HAND_OVER'] === 'true',
     stateDir: env['KOBE_STATE_DIR'] || '.kobe',
     inCluster: Boolean(env['KUBERNETES_SERVICE_HOST']),
   }

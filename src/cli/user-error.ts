@@ -21,6 +21,7 @@ export const EXIT = {
   unproven: 12,
   faulty: 13,
   doubtful: 14,
+  handedOver: 15,
   /** The code for Kobe's own failures in `kobe with-lease` and `kobe envtest`, where the lower codes belong to the wrapped command. */
   withLease: 125,
   hangup: 129,
@@ -47,6 +48,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   12: 'the cluster is not proven to be gone',
   13: '`kobe doctor` found an error, `kobe node check` a blocked node, or `kobe node status --fail-on-overdue` an overdue one',
   14: '`kobe doctor` or `kobe node check` has warnings, or could not make a check; `kobe node drill` is inconclusive',
+  15: "`kobe node maintain` has handed its own node to its Job's next pod, which only happens with `KOBE_HAND_OVER=true`",
   125: '`kobe with-lease` got no cluster, lost it, or failed otherwise, or a server of `kobe envtest` refused a flag; other codes come from their command (126: not executable, 127: not found, 128 + n: killed by signal n)',
   129: 'ended by a hangup (SIGHUP)',
   130: 'interrupted (SIGINT, Ctrl-C)',

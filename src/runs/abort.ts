@@ -21,6 +21,7 @@ import type { KubeClient } from '../kube/client/client.ts'
 import { leaderClient } from '../kube/election/leader-client.ts'
 import type { Conclusion, Leftovers } from './caller.ts'
 import { cordonedNodes } from './cordoned-nodes.ts'
+import { removeHandOver } from './hand-over.ts'
 import { keepHistory } from './history-store.ts'
 import { findBrokenNodes, hasTraces, leaveReceipts, listNodes, releaseNodes, suspectNodes } from './node-marks.ts'
 import { newPart } from './require-rights.ts'
@@ -143,6 +144,7 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   const account = aborted && record && (await withRetries(session, () => leaveAccount(client, record, leftovers, now)))
   if (account && part) await keepHistory(session, withPart(record, part), account, 'Aborted')
   if (aborted) await withRetries(session, () => removeRun(session, client, stored, { record, givesBack }))
+  await removeHandOver(session, nodes)
   const left = leftovers.broken ? await listNodes(client) : nodes
   const cordoned = cordonedNodes(left, record, request).filter(({ node }) => !givesBack?.has(node))
   const message = [`${part?.user} has aborted it`, account && describeAccount(account)].filter(Boolean).join('. ')

@@ -148,6 +148,8 @@ export interface Caller {
   /** Ends the user's commands that are in progress. */
   readonly kill: AbortSignal
   readonly receivers: readonly RunReceiver[]
+  /** Set if a next pod starts after this one has handed over. */
+  readonly handsOver?: boolean
   /** Returns why no further node may begin now, for a reason outside of the cluster. It acts as a freeze does. */
   readonly hold?: () => string | undefined
   /** Returns a script of the command that has changed since the request was made. No node gets the command from then on. */

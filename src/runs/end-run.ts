@@ -4,7 +4,7 @@ import type { Node } from '../api/builtin/node.ts'
 import { namesOf } from '../api/node-outcomes.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED } from '../api/v1alpha1/operation-result.ts'
-import { accountOf, doneNodes, leftNodes, suspectsOf } from '../core/maintain/account.ts'
+import { type Account, accountOf, doneNodes, leftNodes, suspectsOf } from '../core/maintain/account.ts'
 import { withFinishedNodes } from '../core/maintain/command-stage.ts'
 import { type EndOfRun, endingOfRun } from '../core/maintain/ending.ts'
 import { setAsideNodes } from '../core/maintain/failures.ts'
@@ -22,6 +22,7 @@ import type { Conclusion, RunResult } from './caller.ts'
 import type { Choice } from './choose-nodes.ts'
 import { cordonedNodes } from './cordoned-nodes.ts'
 import type { Ended, Run } from './follow-run.ts'
+import { handOver } from './hand-over.ts'
 import { keepEnding, listNodesFor } from './history-store.ts'
 import { leaveReceipts, listNodes, releaseNodes } from './node-marks.ts'
 import { markBegun, markRun } from './rounds/mark-store.ts'
@@ -48,6 +49,9 @@ function isOver(run: Run, ended: Ended | undefined, nodes: readonly Node[]): boo
   return !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
 }
 
+const finishedBy = ({ finishedBefore, predecessor }: Run, account: Account): number =>
+  doneNodes(account).filter(({ node }) => !finishedBefore.has(node)).length + (predecessor?.finished ?? 0)
+
 async function release(run: Run, ended: Ended | undefined): Promise<Released> {
   const { cluster, caller, runner, store, lock } = run
   const client = leaderClient(cluster.client, () => !lock.isHeld)
@@ -62,12 +66,24 @@ async function release(run: Run, ended: Ended | undefined): Promise<Released> {
   const account = accountOf(record, { nodes: turned, now, unneeded: namesOf(run.skipped) })
   const receipts = planReceipts(record, account.nodes, turned, now)
   await leaveReceipts(client, receipts)
-  const nodes = receipts.length > 0 ? await listNodes(client) : turned
-  const isFinal = isOver(run, ended, nodes)
+  const hasEndedWell = ended?.phase === 'Succeeded' && isOver(run, ended, turned)
+  const handedOver = hasEndedWell ? await handOver(run, account, finishedBy(run, account)) : undefined
+  const nodes = receipts.length > 0 || handedOver ? await listNodes(client) : turned
+  const isFinal = !handedOver && isOver(run, ended, nodes)
   const unreleased = await releaseNodes(client, nodes, { record, isFinal, now })
   const cause = ended && caller.causeOf(ended)
   const why = cause && [cause, ...run.checks.lastLinesFor(cause)].join('. ')
-  const known = { ...run, record, account, nodes, ended, unreleased, why, resumable: !isFinal || unreleased.length > 0 }
+  const known = {
+    ...run,
+    record,
+    account,
+    nodes,
+    ended,
+    unreleased,
+    handedOver,
+    why,
+    resumable: !isFinal || unreleased.length > 0,
+  }
   const halt: Released['halt'] = (fix) => haltOf(run, fix)
   return { ...known, halt, requests: lock.requests, isPostponed: isPostponed(run, ended), stop: caller.cancel.reason }
 }
@@ -107,11 +123,11 @@ function detailsOf(ended: Ended, now: number): EndOfRun['operation'] {
 
 /** The history and the mark of a round are written before the record is removed, so that a kill between the two loses no run. */
 async function cleanUp(run: Run, ended: Ended | undefined, facts: EndOfRun): Promise<Conclusion> {
-  const { store, finishedBefore } = run
+  const { store } = run
   store.record = withLastPart(store.record, { ended: ended?.phase ?? 'Interrupted' })
   const released = await withRetries(run, () => release(run, ended))
   const { record, account, nodes, resumable } = released
-  const finished = doneNodes(account).filter(({ node }) => !finishedBefore.has(node)).length
+  const finished = finishedBy(run, account)
   const own = endingOfRun({ ...facts, account, hasProgress: finished > 0, error: errorOfRun(released) })
   const ending = await keepEnding(run, record, account, own)
   await withRetries(run, () => markRun(run, record, account))
@@ -145,11 +161,12 @@ export async function endWithoutOperation(
   const now = cluster.clock.now()
   const leftOut = plan.leftOut.map(({ node, ...why }) => ({ name: node, ...why }))
   const account = accountOf(record, { nodes, now, leftOut, unneeded: namesOf(skipped) })
-  const ending = endingOfRun({ ...request, account, error: leftOutError({ request, account }) })
   // This process has no lock, and the verdict matters more than a receipt that the next night writes again.
   await leaveReceipts(cluster.client, planReceipts(record, account.nodes, nodes, now)).catch(
     ifKubeError((why) => caller.say('Warning', `warning: a node may not say why it lacks the change: ${why}`)),
   )
+  const error = leftOutError({ ...session, account, handedOver: await handOver(session, account, 0) })
+  const ending = endingOfRun({ ...request, account, error, hasProgress: !!session.predecessor?.finished })
   await markBegun(session)
   await markRun(session, record, account)
   const told = leftNodes(account).length > 0 ? await keepEnding(session, record, account, ending) : ending

@@ -95,10 +95,14 @@ export async function endEarly(session: Session, error: RunError): Promise<Concl
   return { ...endingOfRun({ ...request, account, error }), ...(account && { account }) }
 }
 
-/** A scheduler may start the line more often than its window opens. Whoever stops a line before it has begun knows of that. */
+/**
+ * A scheduler may start the line more often than its window opens. Whoever stops a line before it has begun knows of that.
+ * After a hand-over, the next pod sends the verdict.
+ */
 function isForReceivers({ request }: Session, { error, abort, record }: Conclusion): boolean {
   if (request.mode === 'abort') return abort?.aborted === true
-  return error?.kind !== 'OutsideWindow' && (error?.kind !== 'Interrupted' || record !== undefined)
+  if (error?.kind === 'Interrupted') return record !== undefined
+  return error?.kind !== 'OutsideWindow' && error?.kind !== 'HandedOver'
 }
 
 export async function publish(session: Session, conclusion: Conclusion): Promise<Outcome> {
@@ -112,7 +116,7 @@ export async function publish(session: Session, conclusion: Conclusion): Promise
   const isIdle = operation === undefined && verdict === 'Succeeded' && !hasCordons
   const undelivered = isSent
     ? await notifier.finish(conclusion, { run, isIdle, endsBlock: await endsBlock(session, conclusion) })
-    : []
+    : await notifier.drain()
   await caller.showOutcome({ ...conclusion, undelivered })
   return conclusion
 }

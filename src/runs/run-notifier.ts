@@ -95,10 +95,11 @@ export class RunNotifier {
     this.#advance(
       last.map((one) => omitUndefined<Notification>({ ...one, ...own, id: `${operation.uid}-${one.event}` })),
     )
-    return await this.#drain()
+    return await this.drain()
   }
 
-  async #drain(): Promise<FailedReceiver[]> {
+  /** Waits for the events that are queued. */
+  async drain(): Promise<FailedReceiver[]> {
     const { clock, caller } = this.#options
     for (const deadline = clock.now() + MAX_RETRY_MS; ;) {
       while (this.#sending.size > 0) await Promise.all(this.#sending)

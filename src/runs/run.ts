@@ -14,6 +14,7 @@ import { joinDigest } from '../core/maintain/command-digest.ts'
 import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/complete-plan.ts'
 import { refuseEarlierSuspects } from '../core/maintain/earlier-suspects.ts'
 import { aheadOf, changeOfRequest } from '../core/maintain/going-ahead.ts'
+import { predecessorOf } from '../core/maintain/hand-over.ts'
 import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/next-night.ts'
 import { withPart } from '../core/maintain/parts.ts'
@@ -21,7 +22,7 @@ import { type Circumstances, newIdentity, newRecord, recordToResume, saltOf } fr
 import { isFinished, type RunRecord, roomOf } from '../core/maintain/record.ts'
 import { suspectsToRepair, withChangedRetried } from '../core/maintain/repair.ts'
 import { RUN_RIGHTS } from '../core/maintain/rights.ts'
-import { untouchableNodes, valuesOf } from '../core/maintain/targets.ts'
+import { ownNodesOf, untouchableNodes, valuesOf } from '../core/maintain/targets.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import { isLoginError, LOG_IN } from '../kube/client/connection.ts'
 import { isKubeError } from '../kube/errors.ts'
@@ -34,6 +35,7 @@ import { claim, requireAccepted } from './claim.ts'
 import { endRun, endWithoutOperation } from './end-run.ts'
 import { findRun, requireWorkersToSkip } from './find-run.ts'
 import { followRun, type Run, troubleLog } from './follow-run.ts'
+import { removeHandOver } from './hand-over.ts'
 import { listNodesFor } from './history-store.ts'
 import { hasTraces, withRecordedDevices } from './node-marks.ts'
 import { OperationRunner } from './operation-runner.ts'
@@ -160,7 +162,10 @@ async function planAndRun(asked: Session, found: Found): Promise<Outcome> {
     caller.say('Warning', text),
   )
   requireWorkersToSkip(asked, stored, nodes)
-  const session = withRepairs(asked, stored?.record, nodes)
+  const ownNodes = ownNodesOf(nodes, await caller.surroundings())
+  const predecessor = caller.handsOver ? predecessorOf(nodes, cluster.clock.now()) : undefined
+  const session = withRepairs({ ...asked, ownNodes, predecessor }, stored?.record, nodes)
+  await removeHandOver(session, nodes)
   const { request } = session
   const record = recordOf(session, found, nodes)
   // Only a node that a person has named gets a rejected command.

@@ -1,5 +1,6 @@
 /** The state and helpers that starting, resuming and aborting a run of `kobe node maintain` or `retire` share. */
 
+import type { Predecessor } from '../core/maintain/hand-over.ts'
 import { editedError, type Halt, type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { describeRequest, type RunRequests } from '../core/maintain/requests.ts'
 import { asSnapshot } from '../core/maintain/rounds/round.ts'
@@ -21,6 +22,9 @@ export interface Session {
   /** The time of `--until`, or the end of the window if that comes first. A later resume does not inherit it. */
   readonly until?: number | undefined
   readonly endsWithWindow?: boolean
+  /** The nodes that this process runs on, and what an earlier pod of its Job has left tonight. */
+  readonly ownNodes?: readonly string[]
+  readonly predecessor?: Predecessor | undefined
 }
 
 export type WorkTime = Pick<Session, 'until' | 'endsWithWindow'>

@@ -15,6 +15,7 @@ export const ENDINGS = {
   Done: ['Succeeded', NodeReason.Healthy, 0],
   WindowEnded: ['Unfinished', NodeReason.WindowClosed, 0],
   UntilPassed: ['Unfinished', NodeReason.WindowClosed, 5],
+  HandedOver: ['Unfinished', NodeReason.NeededByRun, 15],
   OwnNodeLeft: ['Unfinished', NodeReason.NeededByRun, 0],
   OnlyOwnNode: ['Blocked', NodeReason.NeededByRun, 0],
   NoProgress: ['Blocked', NodeReason.WindowClosed, 5],

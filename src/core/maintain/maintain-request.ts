@@ -89,7 +89,7 @@ type Refusal = 'Invalid' | 'Denied' | 'OutsideWindow' | 'Refused'
 export class RunError extends Error {
   override readonly name = 'RunError'
   /** A refusal has changed nothing. `Postponed` has run out of time, and `Lost` has lost its lock or its API server. */
-  readonly kind: Refusal | 'Postponed' | 'Expired' | 'Lost' | 'Failed' | 'Interrupted'
+  readonly kind: Refusal | 'Postponed' | 'HandedOver' | 'Expired' | 'Lost' | 'Failed' | 'Interrupted'
   readonly advice: Advice
 
   constructor(kind: RunError['kind'], message: string, advice: Advice) {

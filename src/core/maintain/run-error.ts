@@ -10,6 +10,7 @@ import { someOf } from '../../base/some-of.ts'
 import { type Account, doneNodes, leftNodes, suspectsOf } from './account.ts'
 import { commandsThatMayRun, describeOutcome, hasSucceeded, mayStillRun } from './command-stage.ts'
 import { failedTurns } from './failures.ts'
+import { isOnlyOwnLeft } from './hand-over.ts'
 import {
   type Halt,
   howToRepeat,
@@ -25,7 +26,6 @@ import { isFinished, isSkipped, type RunRecord, unfinishedCommands } from './rec
 import { type Repair, repairOfNodes } from './repair.ts'
 import { describeRequest, type RunRequests } from './requests.ts'
 import { howToReplaceSuspects } from './retirement-checks.ts'
-import { RUNS_KOBE } from './targets.ts'
 
 /** What a run knows once it has released its nodes. */
 export interface Released {
@@ -40,6 +40,9 @@ export interface Released {
   /** The nodes that the plan has found blocked. */
   readonly blocked: readonly string[]
   readonly requests: RunRequests
+  /** The nodes that this process runs on, and the one that it has handed to its Job's next pod. */
+  readonly ownNodes?: readonly string[]
+  readonly handedOver: string | undefined
   /** Set if the run has left nodes for a resume, because its time has ended or because it was halted. */
   readonly isPostponed: boolean
   readonly endsWithWindow?: boolean | undefined
@@ -181,9 +184,16 @@ function interruption(end: Released): RunError {
 }
 
 /** Returns the error for the nodes that are left. A schedule may run in the cluster, and then on another node each time, so its own node is none. */
-export function leftOutError({ request, account }: Pick<Released, 'request' | 'account'>): RunError | undefined {
+export function leftOutError(
+  end: Pick<Released, 'request' | 'account' | 'ownNodes' | 'handedOver'>,
+): RunError | undefined {
+  const { request, account, handedOver } = end
   const left = leftNodes(account)
-  if (left.every(({ why }) => request.isScheduled && why === RUNS_KOBE)) return undefined
+  if (handedOver !== undefined)
+    return new RunError('HandedOver', `only ${handedOver} is left, which Kobe runs on`, {
+      fix: "nothing; the Job's next pod continues the run on another node",
+    })
+  if (left.length === 0 || (request.isScheduled && isOnlyOwnLeft(account, end))) return undefined
   const message = `${plural(left.length, 'node was', 'nodes were')} left out: ${someOf(namesOf(left), MAX_NAMED_NODES)}`
   const why = describeCauses(left.slice(0, MAX_NAMED_NODES)).join('. ') || undefined
   const again = isRepeatable(request) ? 'repeat your command line' : 'start a new run that names them with --node'
@@ -221,6 +231,6 @@ export function errorOfRun(end: Released): RunError | undefined {
   const { ended, unreleased, resumable } = end
   if (ended?.phase === 'Succeeded' && unreleased.length > 0) return unreleasedError(end)
   if (end.isPostponed) return end.halt(howToGoOn(end))?.error ?? postponement(end)
-  if (ended?.phase === 'Succeeded' && !resumable) return leftOutError(end)
+  if (ended?.phase === 'Succeeded' && (!resumable || end.handedOver)) return leftOutError(end)
   return ended && ended.phase !== 'Cancelled' ? failure(end) : interruption(end)
 }

@@ -11,26 +11,31 @@ export interface Surroundings {
   readonly server: { readonly host: string; readonly addresses: readonly string[] }
 }
 
-export const RUNS_KOBE = 'Kobe is running on it; maintain it from another machine'
+const RUNS_KOBE = 'Kobe is running on it; maintain it from another machine'
 
 const namesOf = ({ metadata, status }: Node): string[] =>
   [metadata.name, ...(status?.addresses ?? []).map(({ address }) => address)].map((name) => name.toLowerCase())
+
+/** Returns the nodes that Kobe runs on. */
+export function ownNodesOf(nodes: readonly Node[], { own, ownBootId }: Surroundings): string[] {
+  // The boot ID identifies Kobe's own node even from inside a pod. It is trusted only if one node matches, because
+  // nodes that are containers all share the boot ID of their host.
+  const sameKernel = nodes.filter((node) => currentBootId(node) === ownBootId)
+  const isOwn = (node: Node): boolean =>
+    own.some((name) => namesOf(node).includes(name.toLowerCase())) ||
+    (sameKernel.length === 1 && sameKernel[0] === node)
+  return nodes.filter(isOwn).map(({ metadata }) => metadata.name)
+}
 
 /**
  * Returns the nodes that a run must leave out because it would cut itself off: the node that Kobe runs on, and a
  * control node that is the kubeconfig's only API server. The map gives the reason for each node name.
  */
-export function untouchableNodes(
-  nodes: readonly Node[],
-  { own, ownBootId, server }: Surroundings,
-): Map<string, string> {
-  // The boot ID identifies Kobe's own node even from inside a pod. It is trusted only if one node matches, because
-  // nodes that are containers all share the boot ID of their host.
-  const sameKernel = nodes.filter((node) => currentBootId(node) === ownBootId)
-  const servers = nodes.filter((node) => isServer(node, server))
+export function untouchableNodes(nodes: readonly Node[], surroundings: Surroundings): Map<string, string> {
+  const own = ownNodesOf(nodes, surroundings)
+  const servers = nodes.filter((node) => isServer(node, surroundings.server))
   const whyNot = (node: Node): string | undefined => {
-    const has = (name: string): boolean => namesOf(node).includes(name.toLowerCase())
-    if (own.some(has) || (sameKernel.length === 1 && sameKernel[0] === node)) return RUNS_KOBE
+    if (own.includes(node.metadata.name)) return RUNS_KOBE
     return servers.length === 1 && servers[0] === node
       ? "it is the kubeconfig's only server; maintain it through a load balancer or another control node"
       : undefined

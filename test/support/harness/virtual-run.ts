@@ -45,6 +45,8 @@ export interface VirtualRun {
   readonly content?: string | null
   readonly editedScript?: () => string | undefined
   readonly retriesChanged?: boolean
+  /** The node that Kobe runs on. */
+  readonly runsOn?: string
   readonly retry?: readonly string[]
   /** Default: the nodes whose command was running when Kobe was killed, as a user would answer who has looked at them. */
   readonly assumeDone?: readonly string[]
@@ -182,7 +184,11 @@ export function callerOf(
     })),
     ...{ cancel: cancel.signal, kill: new AbortController().signal },
     ...{ until: () => undefined, showCheck: () => undefined, keepReport: () => undefined },
-    surroundings: async () => ({ own: [], ownBootId: undefined, server: { host: 'virtual', addresses: [] } }),
+    surroundings: async () => ({
+      own: [run.runsOn ?? []].flat(),
+      ownBootId: undefined,
+      server: { host: 'virtual', addresses: [] },
+    }),
     say: (_kind, text) => run.said?.push(text),
     confirm: async () => undefined,
     showOutcome: async () => undefined,

@@ -117,6 +117,7 @@ function callerAt(terminal: Terminal): Omit<Caller, 'receivers'> {
   return {
     identity: `process ${process.pid} on ${hostname()} (${randomHex(4)})`,
     host: hostname(),
+    handsOver: context.env.handsOver,
     cancel: context.signal,
     kill: terminal.ending.signal,
     editedScript: request.scripts?.edited,
