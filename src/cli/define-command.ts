@@ -172,7 +172,11 @@ const UNIT_WORD = / ?(days?|hours?|hrs?|minutes?|mins?|seconds?|secs?) ?/g
 
 /** Parses a duration into milliseconds like `parseDuration`, but also accepts units that are written as words, as in `2 hours`. */
 export const parseTypedDuration = (text = ''): number | undefined =>
-  parseDuration(text.replaceAll(UNIT_WORD, (word) => word.trim().charAt(0)))
+  parseDuration(
+    text
+      .replace(/^(\d+) ?w(?:eeks?)?\b ?/, (_all, weeks) => `${7 * Number(weeks)}d`)
+      .replaceAll(UNIT_WORD, (word) => word.trim().charAt(0)),
+  )
 
 /** Parses a duration such as `1h30m`, `1.5h` or `30min` into milliseconds; undefined if the option was not given. */
 export function durationOption(input: CommandInput, name: StringOptionName): number | undefined {

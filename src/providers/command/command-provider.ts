@@ -147,6 +147,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
    * may differ from ours.
    */
   const seenLeases = new Map<string, CoordinationLease[]>()
+  /** The nodes whose command waits until the record is stored. */
+  const unstored = new Set<string>()
   const timestamp = (): string => new Date(clock.now()).toISOString()
   const set = (name: string, command: CommandRecord | undefined): void => {
     store.record = withCommand(store.record, name, command)
@@ -159,7 +161,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     const stage = record.options.retirement
       ? retirementStageOf(record, node, { ...circumstances, startedAt: Date.parse(createdAt) }, clock.now())
       : stageOf(record, node, circumstances, clock.now())
-    return machineAt(node, stage, resumed.has(name))
+    const waits = unstored.has(name) && { activity: 'its command starts once the record of the run is stored' }
+    return machineAt(node, { ...stage, ...waits }, resumed.has(name))
   }
   /** Only a replacement is compared with what another node offered. */
   const readSlices = async (api: ClusterApi) =>
@@ -194,7 +197,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     started.set(name, node)
     store.record = withStartedCommand(store.record, node, nodesOf(api), timestamp())
     store.record = withStartedRetirement(store.record, node, api.nodes.list())
-    const saved = store.save()
+    unstored.add(name)
+    const saved = store.save().finally(() => unstored.delete(name))
     const end = (outcome: CommandOutcome): void => {
       const command = store.record.commands.get(name)
       set(name, command && withRetirementEnd({ ...command, outcome, endedAt: timestamp() }))

@@ -32,7 +32,9 @@ async function keepHarm(venue: Venue, judge: RoundJudge): Promise<void> {
     const { trouble } = judge.judgementOf(watch)?.mark ?? {}
     if (trouble)
       await watch.update(({ mark }) =>
-        mark && hasReached(mark, round) && !mark.trouble ? { mark: { ...mark, trouble } } : undefined,
+        mark && hasReached(mark, round) && (mark.trouble?.nodes.length ?? -1) < trouble.nodes.length
+          ? { mark: { ...mark, trouble } }
+          : undefined,
       )
     if (!watch.state.silence) await watch.keep(decisions)
   })

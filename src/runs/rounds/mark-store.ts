@@ -46,6 +46,15 @@ function storedIn(object: ConfigMap | undefined, change: string, now: number): S
 export const readStored = async ({ client, clock }: MarkedCluster, change: string): Promise<Stored> =>
   storedIn(await getIfPresent(client, CONFIG_MAPS, ROUNDS_OBJECT), change, clock.now())
 
+/** Returns the changes that have an unfinished round in the cluster. */
+export async function openChanges({ client, clock }: MarkedCluster): Promise<string[]> {
+  const { data = {} } = (await getIfPresent(client, CONFIG_MAPS, ROUNDS_OBJECT)) ?? {}
+  return Object.entries(data).flatMap(([key, text]) => {
+    const mark = key.endsWith(MARK_SUFFIX) ? markIn(text, clock.now()) : undefined
+    return mark && !mark.ended ? key.slice(0, -MARK_SUFFIX.length) : []
+  })
+}
+
 /** The oldest marks of other changes make room. Their decisions never do, because a rejected command would then run again. */
 function dataWith(object: ConfigMap | undefined, change: string, { mark, decisions }: Partial<Stored>, now: number) {
   const keys = keysOf(change)

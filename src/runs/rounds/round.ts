@@ -12,7 +12,7 @@ import { RunError } from '../../core/maintain/maintain-request.ts'
 import { plannedNodes } from '../../core/maintain/next-night.ts'
 import { receiptFor } from '../../core/maintain/receipts.ts'
 import { changeOf } from '../../core/maintain/record.ts'
-import { type Decisions, decisionsOfStart } from '../../core/maintain/rounds/decisions.ts'
+import { type Decisions, decisionsOfStart, describeRejection } from '../../core/maintain/rounds/decisions.ts'
 import { waitForOthers } from '../../core/maintain/rounds/plan-round.ts'
 import { type Round, usesRoundStart } from '../../core/maintain/rounds/round.ts'
 import { expiredError, weakenedError } from '../../core/maintain/rounds/round-errors.ts'
@@ -25,10 +25,12 @@ import {
   withRoundStart,
 } from '../../core/maintain/rounds/round-mark.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
+import { ifKubeError } from '../../kube/errors.ts'
 import { endOfWork, refuseLiveRun, type WorkTime } from '../session.ts'
 import { approve } from './approve.ts'
 import { abortRound, closeRound } from './close-round.ts'
 import { endRound, type RoundStop } from './end-round.ts'
+import { openChanges } from './mark-store.ts'
 import { previewAll, withRepeats } from './preview-round.ts'
 import type { ClusterPlan, RoundCaller, RoundOutcome, RoundRequest } from './round-caller.ts'
 import { RoundDriver } from './round-driver.ts'
@@ -159,6 +161,26 @@ const roleOf = ({ request }: RoundRequest): Role => (request.isDryRun ? 'Preview
 const startOf = ({ first }: Venue, { decisions, round }: RoundJudge, isRetry: boolean): Decisions =>
   decisionsOfStart(decisions, round, isRetry, formatTimestamp(first.cluster.clock.now()))
 
+/** A renamed change and a respelled command begin at the first wave, which is safe, but may not be what their author has meant. */
+async function noteFreshStart(
+  { asked, caller, first, watches }: Venue,
+  { round, decisions }: RoundJudge,
+): Promise<void> {
+  if (watches.some(({ reading }) => hasReached(reading?.mark, round))) return
+  const rejection = decisions.rejections.findLast(({ lifted }) => !lifted)
+  if (rejection?.round === round.number)
+    caller.say(
+      'Info',
+      `An earlier command was rejected ${describeRejection(rejection)}. This one begins at the first wave.`,
+    )
+  const isNew = watches.every(({ reading }) => reading && !reading.mark)
+  for (const other of (isNew && (await openChanges(first.cluster).catch(ifKubeError()))) || [])
+    caller.say(
+      'Warning',
+      `warning: a round of ${other} is unfinished; if ${asked.request.options.change} is its new name, end it with your line and --abort --change ${other}`,
+    )
+}
+
 async function planAndDrive(venue: Venue, judge: RoundJudge, time: WorkTime): Promise<RoundOutcome> {
   const { asked, caller, first } = venue
   const { request } = asked
@@ -167,6 +189,7 @@ async function planAndDrive(venue: Venue, judge: RoundJudge, time: WorkTime): Pr
   if (expiry)
     judge.round = { ...former, number: former.number + 1, roundStart: formatTimestamp(first.cluster.clock.now()) }
   const isOpen = latestRound(marksIn(venue))?.number === judge.round.number
+  await noteFreshStart(venue, judge)
   const plans = await previewAll(venue, judge)
   const keeps = !isOpen && keepsProofs(venue, judge.round, plans)
   judge.round = withRoundStart(judge.round, marksIn(venue), keeps)

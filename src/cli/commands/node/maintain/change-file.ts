@@ -32,7 +32,8 @@ export interface ChangeFile {
 type WrittenFile = ParsedFile & { readonly written: unknown }
 
 function requireKnown(file: ParsedFile, path: FieldPath, value: object, known: readonly string[]): void {
-  const key = Object.keys(value).find((one) => !known.includes(one))
+  // A key such as `x-defaults` only holds an anchor, as it does in a Compose file.
+  const key = Object.keys(value).find((one) => !known.includes(one) && !(path.length === 0 && one.startsWith('x-')))
   if (key === undefined) return
   if (path.length === 0 && FLAGS_ONLY.includes(key))
     throw file.mistake(
@@ -51,7 +52,7 @@ function requireKnown(file: ParsedFile, path: FieldPath, value: object, known: r
 }
 
 const durationMs = (text: unknown): number | undefined =>
-  typeof text === 'string' ? (/^0[smh]$/.test(text) ? 0 : parseTypedDuration(text)) : undefined
+  typeof text === 'string' ? (/^0[smhd]$/.test(text) ? 0 : parseTypedDuration(text)) : undefined
 
 function textAt(file: WrittenFile, path: FieldPath, value: unknown, type: FileKey['type']): string {
   if (type === 'duration' && durationMs(value) === undefined)

@@ -74,6 +74,7 @@ export const changeFileSchema = (): object => ({
   title: 'A change of kobe node maintain',
   type: 'object',
   required: ['change'],
+  patternProperties: { '^x-': { description: 'a place for YAML anchors, which Kobe ignores' } },
   additionalProperties: false,
   properties: {
     command: {

@@ -133,7 +133,7 @@ function maxFailedOf(input: CommandInput): number | undefined {
 }
 
 export const durationOrZero = (input: CommandInput, name: StringOptionName): string | undefined =>
-  /^0[smh]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
+  /^0[smhd]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
 
 /** A resume keeps whether its change recurs, because it need not repeat the options that say so. */
 function changeOptionsOf(input: CommandInput): Partial<RunOptions> {

@@ -5,7 +5,7 @@ import { canonicalZone } from '../../../../base/canonical-zone.ts'
 import { usageError } from '../../../user-error.ts'
 
 const TIME = '(?:[01]?\\d|2[0-3]):[0-5]\\d'
-const SYNTAX = new RegExp(`^(?:([a-z,\\- ]+?)\\s+)?(${TIME})\\s*[-–]\\s*(${TIME})\\s+(\\S+)$`, 'i')
+const SYNTAX = new RegExp(`^(?:([a-z,\\- ]+?)\\s+)?(${TIME})\\s*[-–]\\s*(${TIME}|24:00)\\s+(\\S+)$`, 'i')
 
 /** Returns the days of a range such as `Sat-Mon`, or of a single day. It is empty if that cannot be read. */
 function daysOf(range: string): (typeof WEEKDAYS)[number][] {
@@ -29,5 +29,10 @@ export function parseWindow(text: string): WeeklyWindow {
   const timeZone = canonicalZone(zone) ?? refuse('has an unknown time zone, or an abbreviation')
   const ranges = days?.split(',').map(daysOf)
   if (ranges?.some((range) => range.length === 0)) refuse(`has other days than ${WEEKDAYS.join(', ')}`)
-  return { ...(ranges && { days: ranges.flat() }), start: start.padStart(5, '0'), end: end.padStart(5, '0'), timeZone }
+  return {
+    ...(ranges && { days: ranges.flat() }),
+    start: start.padStart(5, '0'),
+    end: end.replace('24:', '00:').padStart(5, '0'),
+    timeZone,
+  }
 }

@@ -93,7 +93,7 @@ export const cancelFile = (context: CommandContext, flags: CommandInput): Promis
     await cancelRun(own, input).catch(async (error: unknown) => {
       if (!(error instanceof UserError) || error.exitCode !== EXIT.notFound) throw error
       await own.output.result({ ended: true }, () =>
-        own.output.line('No run is working. A round that is waiting starts no further one.'),
+        own.output.line('No run is working here. A process that is waiting for this round ends.'),
       )
     })
   })
