@@ -127,6 +127,22 @@ async function removeRun(
   if (stored !== undefined) await removeRecord(client, record?.id, session.lock.identity)
 }
 
+/** Returns what the receivers are told. The history is written once, outside of the retries. */
+async function giveUp(
+  session: Session,
+  client: KubeClient,
+  stored: StoredRun | undefined,
+  { record, givesBack, leftovers }: Pick<RunEnd, 'record' | 'givesBack'> & { readonly leftovers: Leftovers },
+): Promise<string> {
+  await session.caller.confirm({ givenBack: leftovers.givenBack ?? [] })
+  const [part, now] = [await newPart(session), session.cluster.clock.now()]
+  const account = record && (await withRetries(session, () => leaveAccount(client, record, leftovers, now)))
+  if (record && account && !session.request.keepsVerdict)
+    await keepHistory(session, withPart(record, part), account, 'Aborted')
+  await withRetries(session, () => removeRun(session, client, stored, { record, givesBack }))
+  return [`${part.user} has aborted it`, account && describeAccount(account)].filter(Boolean).join('. ')
+}
+
 export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<Conclusion> {
   const { caller, request, cluster, lock } = session
   const client = leaderClient(cluster.client, () => !lock.isHeld)
@@ -139,15 +155,10 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   const hasRun = stored !== undefined || nodes.some(hasTraces)
   const aborted = (hasRun || Boolean(givesBack?.size)) && !request.isDryRun
   for (const warning of [...warningsOf(leftovers), ...unfinishedMachines(record)]) caller.say('Info', warning)
-  if (aborted) await caller.confirm({ givenBack: leftovers.givenBack ?? [] })
-  const part = aborted && !request.keepsVerdict ? await newPart(session) : undefined
-  const account = aborted && record && (await withRetries(session, () => leaveAccount(client, record, leftovers, now)))
-  if (account && part) await keepHistory(session, withPart(record, part), account, 'Aborted')
-  if (aborted) await withRetries(session, () => removeRun(session, client, stored, { record, givesBack }))
+  const message = aborted ? await giveUp(session, client, stored, { record, givesBack, leftovers }) : ''
   await removeHandOver(session, nodes)
   const left = leftovers.broken ? await listNodes(client) : nodes
   const cordoned = cordonedNodes(left, record, request).filter(({ node }) => !givesBack?.has(node))
-  const message = [`${part?.user} has aborted it`, account && describeAccount(account)].filter(Boolean).join('. ')
   const abort = { aborted, hasRun, cordoned, suspects: suspectsOfRun(left), leftovers }
   return { ...abortedEnding(message), ...(record && { record }), abort }
 }

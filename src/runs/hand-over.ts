@@ -34,8 +34,9 @@ export async function handOver(session: Session, account: Account, finished: num
   const mayHandOver = caller.handsOver && request.isScheduled && !request.inRound && !caller.cancel.aborted
   const name = mayHandOver ? nodeToHandOver(account, session, now) : undefined
   if (name === undefined) return undefined
-  const warn = (why: string): undefined =>
-    void caller.say('Warning', `warning: cannot hand ${name} to the next pod: ${why}`)
+  const warn = (why: string): undefined => {
+    caller.say('Warning', `warning: cannot hand ${name} to the next pod: ${why}`)
+  }
   return await setTaints(session, name, (node) => withHandOver(node, finished, now)).then(() => name, ifKubeError(warn))
 }
 

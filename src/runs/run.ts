@@ -61,15 +61,18 @@ export async function performRun(request: MaintainRequest, cluster: RunCluster, 
     if (request.mode === 'abort') return await publish(session, await abortRun(session, found.stored))
     return await planAndRun({ ...session, ...end, request: withChangedRetried(resolved, found.stored?.record) }, found)
   } catch (error) {
-    const thrown = !lock.wasAcquired && caller.cancel.aborted ? caller.cancel.reason : error
-    const cause = causeOf(session, thrown)
-    const outcome = cause && (await publish(session, await endEarly(session, cause)))
-    if (outcome && cause === thrown) return outcome
-    throw thrown
+    return await endBeforeStart(session, !lock.wasAcquired && caller.cancel.aborted ? caller.cancel.reason : error)
   } finally {
     closer[Symbol.dispose]()
     await lock.release().catch((error) => caller.say('Warning', `the lock is left to expire: ${errorMessage(error)}`))
   }
+}
+
+async function endBeforeStart(session: Session, error: unknown): Promise<Outcome> {
+  const cause = causeOf(session, error)
+  const outcome = cause && (await publish(session, await endEarly(session, cause)))
+  if (outcome && cause === error) return outcome
+  throw error
 }
 
 /** Returns why the run has not begun. A round tries a failed request again, and tells of its own cancellation. */

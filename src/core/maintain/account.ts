@@ -144,11 +144,15 @@ function jobWaitOf({ record: { cluster, options }, byName, now }: Facts, name: s
   return { ...left('Blocked', why), reason: NodeReason.WaitingForJobs, jobWait: { since, isOverdue } }
 }
 
+function obstacleOf(facts: Facts, name: string): Finding | undefined {
+  const { blocked = {} } = facts.record
+  return jobWaitOf(facts, name) ?? (Object.hasOwn(blocked, name) ? left('Blocked', blocked[name]) : undefined)
+}
+
 function ofUntouched(facts: Facts, name: string): Finding {
   const { record, failed, leftOut, dueAgain } = facts
-  const { blocked = {} } = record
   const failure = failureOf(record, name)
-  const obstacle = jobWaitOf(facts, name) ?? (Object.hasOwn(blocked, name) ? left('Blocked', blocked[name]) : undefined)
+  const obstacle = obstacleOf(facts, name)
   const why = failure?.why ?? failed.get(name)
   if (why !== undefined) return left(failure?.isBlocked || obstacle ? 'Blocked' : 'Failed', why)
   const cause = leftOut.get(name)

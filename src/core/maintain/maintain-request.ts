@@ -80,7 +80,7 @@ export interface NextLine {
   readonly resume?: true
   readonly retry?: readonly string[]
   readonly assumeDone?: readonly string[]
-  readonly retryChanged?: true
+  readonly retryChanged?: boolean
   readonly abort?: true
 }
 
@@ -99,18 +99,11 @@ export class RunError extends Error {
   }
 }
 
-type More = Omit<Advice, 'why' | 'fix'>
-
-export const refusal = (message: string, why: string | undefined, fix: string, more: More = {}): RunError =>
+export const refusal = (message: string, why: string | undefined, fix: string, more: Advice = {}): RunError =>
   new RunError('Refused', message, { why, fix, ...more })
 
-export const unfinished = (
-  kind: RunError['kind'],
-  message: string,
-  why: string | undefined,
-  fix: string,
-  more: More = {},
-): RunError => new RunError(kind, message, { why, fix, isUnfinished: true, ...more })
+export const unfinished = (kind: RunError['kind'], message: string, advice: Advice): RunError =>
+  new RunError(kind, message, { ...advice, isUnfinished: true })
 
 export const quotingRefusal = (message: string, why: string, fix: string, skip?: Advice['skip']): RunError =>
   refusal(message, why, fix, { skip, quotesOutput: true })
@@ -133,12 +126,10 @@ export interface Halt {
 }
 
 export const editedError = (script: string, fix = 'repeat your command line'): RunError =>
-  unfinished(
-    'Failed',
-    `${script} has changed, so no further node was begun`,
-    'the nodes before it have not tested the script as it is now',
+  unfinished('Failed', `${script} has changed, so no further node was begun`, {
+    why: 'the nodes before it have not tested the script as it is now',
     fix,
-    { reason: NodeReason.Superseded },
-  )
+    reason: NodeReason.Superseded,
+  })
 
 export const invalid = (message: string, fix: string): RunError => new RunError('Invalid', message, { fix })

@@ -61,12 +61,10 @@ export interface Circumstances {
 export function refuseOtherCommand({ verb }: MaintainRequest, stored: FoundRun | undefined): void {
   if (stored?.record === undefined || verbOf(stored.record) === verb) return
   const other = `kobe node ${verbOf(stored.record)}`
-  throw unfinished(
-    'Refused',
-    `this cluster has an unfinished run of \`${other}\``,
-    `it began at ${stored.record.startedAt}; ${stored.writer} worked on it last`,
-    `it is not running: continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
-  )
+  throw unfinished('Refused', `this cluster has an unfinished run of \`${other}\``, {
+    why: `it began at ${stored.record.startedAt}; ${stored.writer} worked on it last`,
+    fix: `it is not running: continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
+  })
 }
 
 /** The digests of a named change can be compared across runs and clusters. Any other run has a salt of its own. */
@@ -140,18 +138,19 @@ export function asScheduledResume<Found extends FoundRun>(
 export function refuseUnfinished(stored: FoundRun | undefined, which?: string): void {
   if (stored === undefined) return
   const record = readable(stored)
-  throw unfinished(
-    'Refused',
-    ['this cluster has an unfinished run', which].filter(Boolean).join(' '),
-    `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes are done; ${stored.writer} worked on it last`,
-    'it is not running: continue it with --resume or give it up with --abort',
-  )
+  throw unfinished('Refused', ['this cluster has an unfinished run', which].filter(Boolean).join(' '), {
+    why: `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes are done; ${stored.writer} worked on it last`,
+    fix: 'it is not running: continue it with --resume or give it up with --abort',
+  })
 }
 
 function readable({ record }: FoundRun): RunRecord {
   if (record !== undefined) return record
   const why = `the ConfigMap ${RUN_OBJECT.namespace}/${RUN_OBJECT.name} was edited, or is from another version of Kobe`
-  throw unfinished('Refused', 'the record of the unfinished run cannot be read', why, 'give the run up with --abort')
+  throw unfinished('Refused', 'the record of the unfinished run cannot be read', {
+    why,
+    fix: 'give the run up with --abort',
+  })
 }
 
 /** Returns what a run gets when it starts. The digest of its command may depend on the new ID. */

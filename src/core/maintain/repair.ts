@@ -102,19 +102,19 @@ export function repairOfNodes(request: MaintainRequest, record: RunRecord, suspe
   const aboutOthers = retriesAll
     ? 'where the failing workload was never tried, so --retry-changed corrects those too'
     : 'and --retry-changed would correct those too'
-  const choices =
-    suspects.length === 0
-      ? [
-          `if the command is the cause, correct it and run it again on ${someOf(others)} with ${resumeFlags(request)} --retry-changed`,
-          `otherwise ${howToRepeat(request)}`,
-        ]
-      : [
-          isRepeatable(request)
-            ? `correct the command, and repeat your command line; to run the same command again, add ${flags}`
-            : `continue with ${flags} and a corrected command`,
-          ...(others.length === 0 ? [] : [`it has also run on ${someOf(others)}, ${aboutOthers}`]),
-          'if you have repaired a node by hand or accept it as it is, use --assume-done in place of --retry',
-        ]
+  const correct = isRepeatable(request)
+    ? `correct the command, and repeat your command line; to run the same command again, add ${flags}`
+    : `continue with ${flags} and a corrected command`
+  const ofCheck = [
+    `if the command is the cause, correct it and run it again on ${someOf(others)} with ${flags}`,
+    `otherwise ${howToRepeat(request)}`,
+  ]
+  const ofSuspects = [
+    correct,
+    ...(others.length === 0 ? [] : [`it has also run on ${someOf(others)}, ${aboutOthers}`]),
+    'if you have repaired a node by hand or accept it as it is, use --assume-done in place of --retry',
+  ]
+  const choices = suspects.length === 0 ? ofCheck : ofSuspects
   const next = { resume: true, retry: suspects, ...(retriesAll && { retryChanged: true }) } as const
   return { advice: [...choices, 'or give up with --abort'].join('; '), next }
 }

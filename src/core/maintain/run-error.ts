@@ -161,7 +161,9 @@ function postponement(end: Released): RunError {
   const freezes = end.requests.freezes.map((freeze) => `runs stay frozen ${describeRequest(freeze)}`)
   const why = [...describeCauses(failed.slice(0, MAX_NAMED_NODES)), ...freezes].join('; ') || undefined
   const message = `${cause}, with ${plural(left.length, 'node')} to go`
-  return unfinished(failed.length > 0 ? 'Failed' : 'Postponed', message, why, howToGoOn(end), {
+  return unfinished(failed.length > 0 ? 'Failed' : 'Postponed', message, {
+    why,
+    fix: howToGoOn(end),
     next: nextLineOf(end),
     reason: NodeReason.WindowClosed,
   })
@@ -197,19 +199,17 @@ export function leftOutError(
   const message = `${plural(left.length, 'node was', 'nodes were')} left out: ${someOf(namesOf(left), MAX_NAMED_NODES)}`
   const why = describeCauses(left.slice(0, MAX_NAMED_NODES)).join('. ') || undefined
   const again = isRepeatable(request) ? 'repeat your command line' : 'start a new run that names them with --node'
-  return unfinished('Failed', message, why, `remove the cause, and ${again}`)
+  return unfinished('Failed', message, { why, fix: `remove the cause, and ${again}` })
 }
 
 export function unreleasedError({ request, unreleased }: Pick<Released, 'request' | 'unreleased'>): RunError {
   const line = `kobe node ${request.verb} ${request.verb === 'retire' && request.mode !== 'abort' ? '--resume' : '--abort'}`
   const message = `the cluster does not let Kobe remove its marks from ${someOf(namesOf(unreleased))}`
-  return unfinished(
-    'Failed',
-    message,
-    unreleased[0]?.why,
-    `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`${line}\``,
-    { reason: NodeReason.NodeWriteRefused },
-  )
+  return unfinished('Failed', message, {
+    why: unreleased[0]?.why,
+    fix: `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`${line}\``,
+    reason: NodeReason.NodeWriteRefused,
+  })
 }
 
 /** The error lists the outcomes of the unfinished commands, because the record in the cluster may not have them. */
@@ -224,7 +224,7 @@ export function lostError(
   const message = `the run has lost ${ofLock ? 'its lock' : 'the API server'}, and could not clean up`
   const fix = `unless somebody else has taken over, ${howToRepeat(run.request)}, or give up with --abort`
   const reason = ofLock && NodeReason.ClusterBusy
-  return unfinished('Lost', message, [ofLock ?? ofServer, ...outcomes].join('; '), fix, { reason })
+  return unfinished('Lost', message, { why: [ofLock ?? ofServer, ...outcomes].join('; '), fix, reason })
 }
 
 export function errorOfRun(end: Released): RunError | undefined {

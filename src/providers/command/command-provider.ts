@@ -133,6 +133,11 @@ async function runAndRecord(
   if (!isRecorded) record(outcome)
 }
 
+function withLease(seen: CoordinationLease[], lease: CoordinationLease | undefined): CoordinationLease[] {
+  if (lease?.spec?.renewTime && lease.spec.renewTime !== seen.at(-1)?.spec?.renewTime) seen.push(lease)
+  return seen
+}
+
 export function createCommandProvider(options: CommandProviderOptions): CommandProvider {
   const { store, leftOut, retried = [], clock } = options
   const resumed = nodesInProgress(store.record)
@@ -214,12 +219,6 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
     await saved
   }
 
-  function recordLease(key: string, lease: CoordinationLease | undefined): CoordinationLease[] {
-    const seen = seenLeases.getOrInsert(key, [])
-    if (lease?.spec?.renewTime && lease.spec.renewTime !== seen.at(-1)?.spec?.renewTime) seen.push(lease)
-    return seen
-  }
-
   return {
     type: COMMAND_PROVIDER,
     capabilities: () => capabilitiesOf(store.record),
@@ -259,7 +258,7 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
         const meaning = node && meaningOfHeartbeat(store.record, node, clock.now())
         if (node === undefined || meaning === undefined) return
         const lease = await getIfPresent(client, LEASES, { namespace: NODE_LEASE_NAMESPACE, name })
-        const seen = recordLease(`${name} ${meaning}`, lease)
+        const seen = withLease(seenLeases.getOrInsert(`${name} ${meaning}`, []), lease)
         if (hasHeartbeat(command, node, seen)) set(name, { ...command, [meaning]: true, nodeId: idOf(node) })
       }
       await Promise.all(unfinishedCommands(store.record).map(poll))

@@ -9,6 +9,7 @@ import type { Round } from '../../core/maintain/rounds/round.ts'
 import { laterWavesOf, latestRound, type RoundMark, storedRound } from '../../core/maintain/rounds/round-mark.ts'
 import { hasTraces } from '../node-marks.ts'
 import { askUser } from '../require-rights.ts'
+import type { ClusterWatch } from './cluster-watch.ts'
 import { notify } from './end-round.ts'
 import type { RoundOutcome } from './round-caller.ts'
 import { decisionsIn, markIn, RoundJudge } from './round-judge.ts'
@@ -99,6 +100,10 @@ async function rejectAndEnd(venue: Venue, judge: RoundJudge): Promise<void> {
 const openRound = (marks: readonly RoundMark[]): Round | undefined =>
   latestRound(marks)?.ended ? undefined : storedRound(marks, false)
 
+/** The nodes keep the marks of a run whose record was deleted. */
+const hasSomethingToAbort = ({ reading, objects }: ClusterWatch): boolean =>
+  reading?.record !== undefined || (reading?.hasRun === false && objects.nodes?.some(hasTraces) === true)
+
 /** Rejects the round's command, and gives up the round and its runs. With `--context`, it gives up only that cluster's run. */
 export async function abortRound(venue: Venue): Promise<RoundOutcome> {
   const { asked, caller, watches } = venue
@@ -107,17 +112,12 @@ export async function abortRound(venue: Venue): Promise<RoundOutcome> {
   const open = only === undefined ? openRound(marksIn(venue)) : undefined
   const judge = open && !request.isDryRun ? new RoundJudge(asked, watches, open, 'Stores') : undefined
   await awaitNodes(venue)
-  // The nodes keep the marks of a run whose record was deleted.
-  const withRun = inScope.filter(
-    ({ reading, objects }) => reading?.record || (reading?.hasRun === false && objects.nodes?.some(hasTraces)),
-  )
+  const withRun = inScope.filter(hasSomethingToAbort)
   if (!request.isDryRun && (open || withRun.length > 0)) await caller.confirm('abort')
   // The round ends first, so that a process which is waiting starts no run between two of the aborts.
   if (judge) await rejectAndEnd(venue, judge)
-  const errors = inScope.flatMap(({ context, state: { silence } }) =>
-    silence ? lostError(context, silence.message) : [],
-  )
-  for (const { context } of withRun) errors.push(...[(await abortIn(venue, context, request)) ?? []].flat())
+  const errors = inScope.map(({ context, state: { silence } }) => silence && lostError(context, silence.message))
+  for (const { context } of withRun) errors.push(await abortIn(venue, context, request))
   await refreshAll(venue)
   // An abort lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
   const rows = (judge ? await readRows(venue, judge) : []).map((row) => ({ ...row, nodes: [], controlNodes: [] }))

@@ -50,15 +50,15 @@ function leftError(rows: readonly ClusterRow[]): RunError | undefined {
     .join('; ')
   const contexts = withLeft.map(({ context }) => context).join(', ')
   return withLeft.every(({ left }) => left.every(({ jobWait }) => jobWait))
-    ? unfinished('Postponed', `nodes wait for Jobs in ${contexts}`, why, 'the next round takes those nodes again', {
+    ? unfinished('Postponed', `nodes wait for Jobs in ${contexts}`, {
+        why,
+        fix: 'the next round takes those nodes again',
         reason: NodeReason.WaitingForJobs,
       })
-    : unfinished(
-        'Failed',
-        `nodes lack the change in ${contexts}`,
+    : unfinished('Failed', `nodes lack the change in ${contexts}`, {
         why,
-        'remove the causes; the next round takes those nodes again',
-      )
+        fix: 'remove the causes; the next round takes those nodes again',
+      })
 }
 
 const REASONS_OF_WAITS: Readonly<Partial<Record<Wait['kind'], string>>> = {
@@ -74,8 +74,8 @@ function timeError({ wait, finished, endsWithWindow }: RoundStop): RunError {
   const fix = 'repeat your command line'
   const reason = wait && REASONS_OF_WAITS[wait.kind]
   return !finished && wait?.kind === 'Freeze'
-    ? unfinished('Refused', `${what} during a freeze`, wait.message, fix, { reason, waitsFor: 'Freeze' })
-    : unfinished('Postponed', `${what}, and the round is unfinished`, wait?.message, fix, { reason })
+    ? unfinished('Refused', `${what} during a freeze`, { why: wait.message, fix, reason, waitsFor: 'Freeze' })
+    : unfinished('Postponed', `${what}, and the round is unfinished`, { why: wait?.message, fix, reason })
 }
 
 /** A night that has ended a round is never sound, and says so unless it has something worse to say. */

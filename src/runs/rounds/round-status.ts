@@ -108,15 +108,17 @@ function ofJudgement(
 }
 
 /** A cluster that holds no later wave has still not finished well if a node has failed there, or if none has the change. */
-function stateOfThrough(
-  own: ClusterRow['state'],
+function ofThrough(
+  state: ClusterRow['state'],
   left: readonly NodeAccount[],
   { nodes }: Sighting,
   judge: RoundJudge,
-): ClusterRow['state'] {
-  if (own === 'Baking') return judge.rejectedError() ? 'Unfinished' : own
-  if (left.some(hasGoneWrong)) return 'Failed'
-  return left.length > 0 && nodes.every(({ state }) => state !== 'Done') ? 'Unfinished' : own
+): Pick<ClusterRow, 'state' | 'isThrough'> {
+  if (state !== 'Baking' && state !== 'Finished') return { state }
+  if (state === 'Finished' && left.some(hasGoneWrong)) return { isThrough: true, state: 'Failed' }
+  const isInVain =
+    state === 'Baking' ? judge.rejectedError() : left.length > 0 && nodes.every((one) => one.state !== 'Done')
+  return { isThrough: true, state: isInVain ? 'Unfinished' : state }
 }
 
 function approvalIn(watch: ClusterWatch, wave: Wave, { round, decisions }: RoundJudge): ClusterRow['approval'] {
@@ -145,10 +147,7 @@ function rowOf(
   return omitUndefined<Omit<ClusterRow, 'wave'>>({
     context,
     ...judged,
-    ...((judged.state === 'Finished' || judged.state === 'Baking') && {
-      isThrough: true,
-      state: stateOfThrough(judged.state, left, sighting, judge),
-    }),
+    ...ofThrough(judged.state, left, sighting, judge),
     ...(mark && ofMark(mark, wave, judged.state, now)),
     nodes: reading.mark?.ended ? sighting.nodes : withOutdated(sighting.nodes, round),
     controlNodes: sighting.controlNodes,

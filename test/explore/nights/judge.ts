@@ -99,6 +99,8 @@ const truth: Rule = (night, index, nights, month) => {
     night.exit === 'Killed' ? [] : patched.filter((node) => isSound(node) && !night.claimed.includes(node))
   const saysSuccess =
     hasSent(night, 'Succeeded') || bodiesOf(night, 'slack').some(({ text }) => / succeeded: /.test(text))
+  // A node may wait for a Job until --job-timeout, and the night is sound meanwhile.
+  const isIdle = night.claimed.length === 0 && !night.faults.includes('longJob')
   const outdated = leftWithOldScript(nights.slice(first, index + 1))
   return [
     saysSuccess && outdated.length > 0 && `a message says Succeeded, but ${outdated} have had only the former script`,
@@ -108,14 +110,9 @@ const truth: Rule = (night, index, nights, month) => {
       left.length > 0 &&
       !hasSent(night, 'Unfinished') &&
       `it exits with 0, but ${left} are still due`,
-    hasSent(night, 'Unfinished') &&
-      (hasFailure || night.claimed.length === 0) &&
-      'Unfinished hides that the night has failed',
+    hasSent(night, 'Unfinished') && (hasFailure || isIdle) && 'Unfinished hides that the night has failed',
     hasBeaten(night) && hasFailure && 'the heartbeat is called although a command has failed',
-    hasBeaten(night) &&
-      left.length > 0 &&
-      night.claimed.length === 0 &&
-      'the heartbeat is called although no due node was finished',
+    hasBeaten(night) && left.length > 0 && isIdle && 'the heartbeat is called although no due node was finished',
     night.exit === 'Failed' &&
       bodiesOf(night, 'slack').every(({ text }) => / started$/.test(text)) &&
       'it exits with 9, and tells chat nothing',

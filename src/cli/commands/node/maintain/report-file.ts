@@ -4,7 +4,8 @@ import { accessSync, constants, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { ConditionType } from '../../../../api/v1alpha1/conditions.ts'
-import { type NodeOperation, withNodeOperationDefaults } from '../../../../api/v1alpha1/node-operation.ts'
+import { withNodeOperationDefaults } from '../../../../api/v1alpha1/defaults.ts'
+import type { NodeOperation } from '../../../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { KobeError } from '../../../../client/errors.ts'
 import { saveFile, writing } from '../../../../client/save-file.ts'
@@ -57,24 +58,23 @@ function standInFor({ verdict, reason, message }: Conclusion, name: string, time
     message,
     lastTransitionTime: time,
   } as const
-  const draft = withNodeOperationDefaults({
-    metadata: { namespace, name },
-    spec: { type: 'Rollout', strategy: 'Restart', clusterRef: { name: cluster } },
-  })
+  const spec = { type: 'Rollout', strategy: 'Restart', clusterRef: { name: cluster } } as const
   const status = { phase, message, startedAt: time, finishedAt: time, conditions: [ready], gaps: {} } as const
-  return { ...draft, metadata: { namespace, name, uid: '', creationTimestamp: time }, status }
+  return {
+    ...withNodeOperationDefaults({ metadata: { name }, spec }),
+    metadata: { namespace, name, uid: '', creationTimestamp: time },
+    status,
+  }
 }
 
-/** Writes the report of a run. The run's remedy replaces that of the operation, which names commands that need a Kobe server. */
-export function writeReport({ context, request, cluster }: Terminal, conclusion: Conclusion, run: string): void {
-  const { verb, reportFile, program, mode, options } = request
+/** The run's remedy replaces that of the operation, which names commands that need a Kobe server. */
+function reportOf({ request, cluster }: Terminal, conclusion: Conclusion, run: string): RunReport {
+  const { verb, program, options } = request
   const { record, operation, timeline, result, account, verdict, error } = conclusion
-  // A resume that has not begun leaves its file free, so that the same line can be repeated.
-  if (operation === undefined && (reportFile === undefined || mode === 'resume')) return
   const now = cluster.clock.now()
   const whole = operationReport(operation ?? standInFor(conclusion, run, formatTimestamp(now)), timeline, now)
   const { startedAt = formatTimestamp(now), parts = [] } = record ?? {}
-  const report: RunReport = {
+  return {
     ...whole,
     operation: omitUndefined({
       ...withEarlierGaps(whole.operation, record ?? {}),
@@ -92,18 +92,19 @@ export function writeReport({ context, request, cluster }: Terminal, conclusion:
     ...(account && { counts: describeCounts(account, result), outcomes: account.nodes }),
     ...(result && { systems: result.systems }),
   }
-  // A year of nights without work would crowd the folder of the kept reports.
-  saveReport(context, report, operation && run, reportFile)
 }
 
-function saveReport(
-  context: Terminal['context'],
-  report: RunReport,
-  id: string | undefined,
-  reportFile: string | undefined,
-): void {
+export function writeReport(terminal: Terminal, conclusion: Conclusion, run: string): void {
+  const {
+    context,
+    request: { reportFile, mode },
+  } = terminal
+  // A resume that has not begun leaves its file free, so that the same line can be repeated.
+  if (conclusion.operation === undefined && (reportFile === undefined || mode === 'resume')) return
+  const report = reportOf(terminal, conclusion, run)
   const json = `${JSON.stringify(report, null, 2)}\n`
-  const notKept = id && trySave(keptReportPath(context, id), json)
+  // A year of nights without work would crowd the folder of the kept reports.
+  const notKept = conclusion.operation && trySave(keptReportPath(context, run), json)
   if (reportFile === undefined) {
     if (notKept !== undefined) context.output.hint(`the report is not kept: ${notKept}`)
     return

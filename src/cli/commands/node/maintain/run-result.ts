@@ -37,18 +37,29 @@ function describeLeft({ account, error, remedy }: Outcome): string[] {
     : [`Only ${someOf(left)} is left, because Kobe is running on it.`]
 }
 
-export async function printOutcome(terminal: Terminal, outcome: Outcome): Promise<void> {
-  const { context } = terminal
-  const { abort, record, result, account, verdict, reason, undelivered = [] } = outcome
-  if (abort) return await printAbort(terminal, abort)
-  for (const line of isText(context) ? describeLeft(outcome) : []) context.output.line(line)
+function resultEvent({ verdict, reason, account, result, undelivered = [] }: Outcome): object {
   const { nodes, dueNext, controlNodes } = account ?? {}
-  const ending = { event: 'result', verdict, reason, nodes, dueNext, controlNodes }
-  if (context.format === 'json')
-    context.output.event({ ...ending, ...result, ...(undelivered.length > 0 && { undelivered }) })
-  if (!isText(context) || !record || !result || !account) return
-  if (outcome.operation) printSummary({ ...terminal, ...outcome, record }, result, describeCounts(account, result))
-  else for (const one of result.cordoned) context.output.line(describeCordoned(one))
+  return {
+    event: 'result',
+    verdict,
+    reason,
+    nodes,
+    dueNext,
+    controlNodes,
+    ...result,
+    ...(undelivered.length > 0 && { undelivered }),
+  }
+}
+
+export async function printOutcome(terminal: Terminal, outcome: Outcome): Promise<void> {
+  const { output, format } = terminal.context
+  const { abort, record, result, account, operation } = outcome
+  if (abort) return await printAbort(terminal, abort)
+  if (format === 'json') output.event(resultEvent(outcome))
+  if (!isText(terminal.context) || !record || !result || !account) return
+  if (operation) printSummary({ ...terminal, ...outcome, record }, result, describeCounts(account, result))
+  const cordons = operation ? [] : result.cordoned.map(describeCordoned)
+  for (const line of [...cordons, ...describeLeft(outcome)]) output.line(line)
 }
 
 function printSummary(run: Run, result: RunResult, counts: string): void {
