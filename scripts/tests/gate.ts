@@ -40,6 +40,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/left-out',
   'nodes/live-clusters',
   'nodes/make-room',
+  'nodes/endings',
   'nodes/nights',
   'nodes/retire',
   'nodes/retire-replace',

@@ -150,9 +150,10 @@ function recordOf(session: Session, { stored, overtaken }: Found, nodes: readonl
 }
 
 function withRepairs(session: Session, record: RunRecord | undefined, nodes: readonly Node[]): Session {
-  const { request, caller, id } = session
-  const salt = saltOf({ ...record?.options, ...request.options }, record?.id ?? id)
-  const suspects = suspectsToRepair(request, record, nodes, () => circumstancesOf(session, nodes).digestFor(salt))
+  const { request, caller } = session
+  const { digestFor } = circumstancesOf(session, nodes)
+  const options = { ...record?.options, ...request.options }
+  const suspects = suspectsToRepair(request, record, nodes, (run) => digestFor(saltOf(options, run)))
   if (suspects.length === 0) return session
   caller.say('Info', `The command has changed since it broke ${someOf(suspects)}, so it runs there first.`)
   return { ...session, request: { ...request, retry: [...request.retry, ...suspects] } }

@@ -67,11 +67,11 @@ const suspicionOn = (node: Node, { receipt }: Standing): NodeAccount | undefined
 function standingIn(node: Node, ofRun: NodeAccount | undefined, { change, since, now }: Question): NodeStanding {
   const { name, creationTimestamp } = node.metadata
   const standing = standingOf(node, change, since ?? 0, now)
-  const { succeededAt, receipt: stored } = standing
-  const receipt = stored && omitUndefined<Receipt>({ ...stored, command: undefined })
-  const known = { name, isControlNode: isControlNode(node), succeededAt, receipt }
   const suspicion = suspicionOn(node, standing)
+  const { succeededAt, receipt: stored } = { ...standing, ...(suspicion && { succeededAt: undefined }) }
+  const receipt = stored && omitUndefined<Receipt>({ ...stored, command: undefined })
   const isWithdrawn = ofRun?.outcome === 'Outdated' || suspicion !== undefined
+  const known = { name, isControlNode: isControlNode(node), succeededAt, receipt }
   if (standing.hasChange && !isWithdrawn)
     return omitUndefined({ ...known, state: 'Done', outcome: stored?.outcome ?? 'Succeeded', why: stored?.cause })
   const { outcome, why } = whyLacking(standing, ofRun ?? suspicion, mayHaveForgotten(node, change))

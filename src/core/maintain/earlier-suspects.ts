@@ -2,10 +2,10 @@
 
 import type { Node } from '../../api/builtin/node.ts'
 import { named } from '../nodes/state/problem.ts'
+import { lastTurnOf } from './last-turn.ts'
 import { invalid, type MaintainRequest, refusal } from './maintain-request.ts'
 import { assumedDone, isChosen, isSuspectOfRun, suspectsOfRun } from './node-changes.ts'
-import { receiptFor } from './receipts.ts'
-import { isSkipped, type RunRecord } from './record.ts'
+import { changeOf, isSameChange, isSkipped, type RunRecord } from './record.ts'
 
 /** Returns the commands with which a new run begins: those of the suspect nodes that the user has repaired by hand. */
 export function acceptedSuspects(
@@ -31,8 +31,7 @@ export function refuseEarlierSuspects(request: MaintainRequest, record: RunRecor
   )
   if (suspects.length === 0 || record.options.retirement || record.options.drill) return
   const options = suspects.map((name) => `--node ${name}`).join(' ')
-  const { change } = request.options
-  const isOfChange = (node: Node): boolean => !!change && receiptFor(node, change)?.outcome === 'Suspect'
+  const isOfChange = (node: Node): boolean => isSameChange(lastTurnOf(node)?.change ?? '', changeOf(record.options))
   const correct =
     nodes.every((node) => !suspects.includes(node.metadata.name) || isOfChange(node)) && request.isScheduled
       ? 'correct the command, and repeat your command line'

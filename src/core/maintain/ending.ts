@@ -139,13 +139,17 @@ function wordsOfLeft(left: readonly NodeAccount[], { operation, hasProgress }: E
   return { reason, cause, details: [...describeCauses(explained), last], explained }
 }
 
+/** An operation names each node that it has set aside with its cause, and its message has room for a few of them. */
+const namedBy = (reason: string | undefined, left: readonly NodeAccount[]): NodeAccount[] =>
+  reason === NodeReason.SetAside && left.length <= 3 ? left.filter(({ outcome }) => outcome === 'Failed') : []
+
 /** The error of a run that has begun may quote a check's output, so only the operation's own words give the cause. */
 function wordsOf(left: readonly NodeAccount[], end: EndOfRun, ending: Ending): Words {
   const { error, account, hasStopped, operation: { reason, details } = {} } = end
   if (ending.verdict === 'Refused' || error?.kind === 'Refused') return { cause: ending.message }
   if (error?.kind === 'Interrupted') return { cause: error.message, details: [details] }
   if (error?.kind === 'Lost') return { cause: error.message }
-  if (hasStopped) return { reason, cause: details }
+  if (hasStopped) return { reason, cause: details, explained: namedBy(reason, left) }
   if (left.length > 0) return wordsOfLeft(left, end, ending)
   if (error) return { cause: error.message, details: [details] }
   return { reason, cause: account?.nodes.length ? undefined : 'no node is due', details: [details] }

@@ -8,42 +8,54 @@ import { momentOf } from '../nodes/state/run-facts.ts'
 import { nodesWithSameCommand } from './changed-command.ts'
 import { isSameCommand } from './command-digest.ts'
 import { mayStillRun } from './command-stage.ts'
+import { changeOfRequest } from './going-ahead.ts'
+import { lastTurnOf } from './last-turn.ts'
 import { howToRepeat, isRepeatable, type MaintainRequest, type NextLine, resumeFlags } from './maintain-request.ts'
 import { isSuspectOfRun, nodesByName } from './node-changes.ts'
 import { receiptFor } from './receipts.ts'
-import { type CommandRecord, failureOf, isFinished, isSkipped, type RunRecord, withCommand } from './record.ts'
+import {
+  type CommandRecord,
+  failureOf,
+  isFinished,
+  isSameChange,
+  isSkipped,
+  type RunRecord,
+  withCommand,
+} from './record.ts'
 import { resumedRecord } from './resume.ts'
+
+/** Returns the command of this change that a suspect node has had, if the run can take that node. A later run may have found it suspect. */
+function breakerOf(
+  node: Node,
+  change: string,
+  record: RunRecord | undefined,
+): { digest?: string; run: string } | undefined {
+  const { name } = node.metadata
+  const command = record?.commands.get(name)
+  if (record && command) return isFinished(command) ? { ...command, run: record.id } : undefined
+  const isTaken = record?.nodes?.includes(name) !== false && isSameChange(lastTurnOf(node)?.change ?? '', change)
+  return isTaken ? receiptFor(node, change) : undefined
+}
 
 /**
  * Returns the suspect nodes that another command has broken than the line has now, if that line continues a run by itself. They
- * get the corrected command first. `digest` is called only if a node is suspect, because it takes time.
+ * get the corrected command first. `digestIn` returns the digest that the present command would have had in a run.
  */
 export function suspectsToRepair(
   request: MaintainRequest,
   record: RunRecord | undefined,
   nodes: readonly Node[],
-  digest: () => string,
+  digestIn: (run: string) => string,
 ): string[] {
-  const { change, skip = [] } = request.options
-  const decided = [
-    ...skip,
-    ...request.retry,
-    ...request.assumeDone,
-    ...(request.isNextNight ? [] : (record?.options.skip ?? [])),
-  ]
-  const hadOn = (node: Node): string | undefined => {
-    const command = record?.commands.get(node.metadata.name)
-    if (command !== undefined) return isFinished(command) ? command.digest : undefined
-    const isChosen = record?.nodes?.includes(node.metadata.name) !== false
-    return [change && receiptFor(node, change)].flatMap((one) =>
-      one && isChosen && one.outcome === 'Suspect' ? one.digest : [],
-    )[0]
-  }
-  const suspects = (isRepeatable(request) && request.command.length > 0 ? nodes : []).filter(
-    (node) => isSuspectOfRun(node) && !decided.includes(node.metadata.name) && hadOn(node) !== undefined,
-  )
-  const present = suspects.length > 0 ? digest() : undefined
-  return suspects.filter((node) => !isSameCommand(hadOn(node), present)).map(({ metadata }) => metadata.name)
+  if (!isRepeatable(request) || request.command.length === 0) return []
+  const skipped = [request.options, request.isNextNight ? undefined : record?.options].flatMap((one) => one?.skip ?? [])
+  const decided = [...skipped, ...request.retry, ...request.assumeDone]
+  const present = new Map<string, string>()
+  return nodes.filter(isSuspectOfRun).flatMap((node) => {
+    const { digest, run = '' } = breakerOf(node, changeOfRequest(request), record) ?? {}
+    const isOpen = digest !== undefined && !decided.includes(node.metadata.name)
+    return isOpen && !isSameCommand(digest, present.getOrInsertComputed(run, digestIn)) ? node.metadata.name : []
+  })
 }
 
 /** Returns when a schedule may run a command again whose outcome is unknown, in epoch milliseconds. */

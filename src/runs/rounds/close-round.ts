@@ -121,8 +121,9 @@ export async function abortRound(venue: Venue): Promise<RoundOutcome> {
   await refreshAll(venue)
   // An abort lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
   const rows = (judge ? await readRows(venue, judge) : []).map((row) => ({ ...row, nodes: [], controlNodes: [] }))
+  const error = errors.find(Boolean)
   return {
-    ...(errors[0] ? endingOf({ error: errors[0] }) : abortedEnding('')),
+    ...(error ? endingOf({ error }) : abortedEnding('')),
     round: open?.number,
     rows,
     verdict: 'Aborted',

@@ -165,7 +165,7 @@ export async function notify(venue: Venue, outcome: RoundOutcome & Ending, end: 
   })
   const isQuiet = (verdict === 'Succeeded' || verdict === 'Unfinished') && end.wait?.kind !== 'Approval' && !hasCordons
   const isIdle = isQuiet && !end.finished && (end.isIdle || !end.isDone)
-  await notifier.finish(isWell ? outcome : { ...outcome, keepsAlert: true }, { run: String(round), isIdle })
+  await notifier.finish(withOpenTrouble(outcome, false, !isWell), { run: String(round), isIdle })
 }
 
 /** A rejection takes the place of whatever else has ended the process, because it decides how to go on. */

@@ -89,17 +89,18 @@ const withOutdated = (nodes: readonly NodeStanding[], round: Round): NodeStandin
     return isOutdated ? { ...node, state: 'Overdue', outcome: 'Outdated' } : node
   })
 
+const remarksOfMark = ({ isCarriedOver, provenAt, setback, isPassed }: RoundMark): string[] => [
+  ...(isCarriedOver && provenAt ? ['Its proof is that of an earlier round'] : []),
+  ...(setback && !isPassed ? [`It had to begin anew, because ${setback}`] : []),
+]
+
 function ofJudgement(
   watch: ClusterWatch,
   judge: RoundJudge,
   own: ClusterRow['state'],
 ): Pick<ClusterRow, 'state' | 'why' | 'remarks'> {
   const { trouble, remarks = [], mark } = judge.judgementOf(watch) ?? {}
-  const all = [
-    ...remarks,
-    ...(mark?.isCarriedOver && mark.provenAt ? ['Its proof is that of an earlier round'] : []),
-    ...(mark?.setback && !mark.isPassed ? [`It had to begin anew, because ${mark.setback}`] : []),
-  ]
+  const all = [...remarks, ...(mark ? remarksOfMark(mark) : [])]
   return omitUndefined({
     state: trouble && (own === 'Baking' || own === 'Finished') ? 'Unhealthy' : own,
     why: [watch.reading?.failure ?? [], trouble?.message ?? []].flat().join('. ') || undefined,

@@ -59,7 +59,14 @@ function standInFor({ verdict, reason, message }: Conclusion, name: string, time
     lastTransitionTime: time,
   } as const
   const spec = { type: 'Rollout', strategy: 'Restart', clusterRef: { name: cluster } } as const
-  const status = { phase, message, startedAt: time, finishedAt: time, conditions: [ready], gaps: {} } as const
+  const status: NonNullable<NodeOperation['status']> = {
+    phase,
+    message,
+    startedAt: time,
+    finishedAt: time,
+    conditions: [ready],
+    gaps: { watchedUntil: time },
+  }
   return {
     ...withNodeOperationDefaults({ metadata: { name }, spec }),
     metadata: { namespace, name, uid: '', creationTimestamp: time },
@@ -67,10 +74,15 @@ function standInFor({ verdict, reason, message }: Conclusion, name: string, time
   }
 }
 
+const nodesOf = ({ account, result }: Conclusion): Partial<RunReport> => ({
+  ...(account && { counts: describeCounts(account, result), outcomes: account.nodes }),
+  ...(result && { systems: result.systems }),
+})
+
 /** The run's remedy replaces that of the operation, which names commands that need a Kobe server. */
 function reportOf({ request, cluster }: Terminal, conclusion: Conclusion, run: string): RunReport {
   const { verb, program, options } = request
-  const { record, operation, timeline, result, account, verdict, error } = conclusion
+  const { record, operation, timeline, verdict, error } = conclusion
   const now = cluster.clock.now()
   const whole = operationReport(operation ?? standInFor(conclusion, run, formatTimestamp(now)), timeline, now)
   const { startedAt = formatTimestamp(now), parts = [] } = record ?? {}
@@ -89,8 +101,7 @@ function reportOf({ request, cluster }: Terminal, conclusion: Conclusion, run: s
     request: `${verb === 'retire' ? 'Retire' : 'Drain'} each node${program && `, and run ${program} for it`}`,
     omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],
     verdict,
-    ...(account && { counts: describeCounts(account, result), outcomes: account.nodes }),
-    ...(result && { systems: result.systems }),
+    ...nodesOf(conclusion),
   }
 }
 
