@@ -12,7 +12,7 @@ const GUARDS = [
   ['src/core/nodes/run/before-removal.ts', 'test/integration/nodes/kept-scenarios.test.ts'],
   ['src/core/nodes/run/slide-window.ts', 'test/integration/nodes/safeguards-wide.test.ts'],
   ['src/core/nodes/run/max-failed.ts', 'test/proofs/explore/set-aside.test.ts'],
-  ['src/core/maintain/resume.ts', 'test/proofs/explore/set-aside.test.ts'],
+  ['src/core/maintain/start/resume.ts', 'test/proofs/explore/set-aside.test.ts'],
   ['src/runs/run.ts', 'test/e2e/cli/maintain.test.ts'],
   ['src/runs/run.ts', 'test/proofs/explore/safeguards-set-aside.test.ts'],
   ['src/core/lease/queue.ts', 'test/e2e/pools/teams/limit.test.ts'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { StoredRecord } from '../core/maintain/stored-record.ts'
+import type { StoredRecord } from '../core/maintain/record/stored-record.ts'
 import { withChosenNodeTimeout } from './format-6-run-options.ts'
 
 test.each([

@@ -1,5 +1,5 @@
 /** Reads the record of a run of `kobe node maintain` from before it said whether the user had set the node timeout. */
-import type { StoredRecord } from '../core/maintain/stored-record.ts'
+import type { StoredRecord } from '../core/maintain/record/stored-record.ts'
 
 /** The default of `--node-timeout` when such records were written. */
 const DEFAULT_NODE_TIMEOUT = '30m'

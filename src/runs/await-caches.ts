@@ -1,7 +1,7 @@
 /** Waits until a run has listed its cluster. That takes longer on a large cluster, or over a slow link, than a plan would wait by itself. */
 
 import type { SessionCaches } from '../controllers/cluster/session-caches.ts'
-import { MAX_OUTAGE_MS } from '../core/maintain/run-life.ts'
+import { MAX_OUTAGE_MS } from '../core/maintain/record/run-life.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Caller } from './caller.ts'
 

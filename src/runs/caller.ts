@@ -5,12 +5,12 @@ import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../api/v1alpha1/node-operation.ts'
 import type { Receiver } from '../api/v1alpha1/notifications.ts'
 import type { Endpoint } from '../controllers/notifications/send.ts'
-import type { Account } from '../core/maintain/account.ts'
-import type { Ending } from '../core/maintain/ending.ts'
+import type { CommandValues, Surroundings } from '../core/maintain/command/targets.ts'
+import type { Account } from '../core/maintain/end/account.ts'
+import type { Ending } from '../core/maintain/end/ending.ts'
 import type { Halt } from '../core/maintain/maintain-request.ts'
-import type { NodeChanges } from '../core/maintain/node-changes.ts'
-import type { CommandOutcome, RunRecord } from '../core/maintain/record.ts'
-import type { CommandValues, Surroundings } from '../core/maintain/targets.ts'
+import type { CommandOutcome, RunRecord } from '../core/maintain/record/record.ts'
+import type { NodeChanges } from '../core/maintain/turns/node-changes.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Note } from '../core/plan.ts'
 import type { Timeline } from '../core/timeline/timeline.ts'
@@ -92,7 +92,7 @@ export interface Leftovers {
   readonly broken?: readonly string[]
   /** The nodes that came back from their command, and are down now. */
   readonly down?: readonly string[]
-  /** The other nodes that have had the same command as a suspect node, or as one that is down. */
+  /** The nodes that look sound, but have had the command that has probably broken a suspect node or has taken one down. */
   readonly sameChange?: readonly string[]
   /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
   readonly givenBack?: readonly string[]

@@ -3,21 +3,21 @@
 import type { Node } from '../api/builtin/node.ts'
 import { hasReadyCondition } from '../api/node-facts.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
-import { accountOf } from '../core/maintain/account.ts'
-import { outdatedNodes } from '../core/maintain/changed-command.ts'
-import { withFinishedNodes } from '../core/maintain/command-stage.ts'
-import { completePlan } from '../core/maintain/complete-plan.ts'
+import { outdatedNodes } from '../core/maintain/command/changed-command.ts'
+import { accountOf } from '../core/maintain/end/account.ts'
+import { unreleasedError } from '../core/maintain/end/run-error.ts'
 import { refusal } from '../core/maintain/maintain-request.ts'
-import { plannedNodes } from '../core/maintain/next-night.ts'
-import { nodesByName } from '../core/maintain/node-changes.ts'
-import { refuseUnfinished } from '../core/maintain/prepare.ts'
-import { unreleasedError } from '../core/maintain/run-error.ts'
+import { completePlan } from '../core/maintain/start/complete-plan.ts'
+import { plannedNodes } from '../core/maintain/start/next-night.ts'
+import { refuseUnfinished } from '../core/maintain/start/prepare.ts'
+import { withFinishedNodes } from '../core/maintain/turns/command-stage.ts'
+import { nodesByName } from '../core/maintain/turns/node-changes.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import type { Run } from './follow-run.ts'
 import { keepHistory } from './history-store.ts'
 import { hasTraces, isOperatorAtWork, listNodes, releaseNodes, reopenNodes, takeOverCordons } from './node-marks.ts'
 import { markBegun } from './rounds/mark-store.ts'
-import { type Found, readRun } from './run-store.ts'
+import { type FoundRuns, readRun } from './run-store.ts'
 import { haltOf, refuseFrozen, type Session, takeLock, withRetries } from './session.ts'
 
 /** Marks that no operator is working on are those of a run whose record is gone, and only an abort removes them. */
@@ -29,7 +29,7 @@ export function requireAccepted({ refused }: RolloutPlan, nodes: readonly Node[]
   throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed', more)
 }
 
-type Claiming = Session & Found & Pick<Run, 'store' | 'checks' | 'runner'>
+type Claiming = Session & FoundRuns & Pick<Run, 'store' | 'checks' | 'runner'>
 
 /** The per-node checks are tried on a Ready node. They may start a pod, so this happens only after the user has confirmed. */
 async function requireFreshStart(session: Claiming, plan: RolloutPlan, nodes: readonly Node[]): Promise<void> {

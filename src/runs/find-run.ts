@@ -2,21 +2,21 @@
 
 import type { Node } from '../api/builtin/node.ts'
 import { isControlNode } from '../api/node-facts.ts'
-import { withFinishedNodes } from '../core/maintain/command-stage.ts'
-import { goesAhead, isOfChange, requireOneOfBoth, requireSettled } from '../core/maintain/going-ahead.ts'
 import { invalid, isRepeatable, type MaintainRequest } from '../core/maintain/maintain-request.ts'
-import { nodesByName, suspectsOfRun } from '../core/maintain/node-changes.ts'
+import { changeOf, type RunRecord } from '../core/maintain/record/record.ts'
+import { withoutTimesAhead } from '../core/maintain/record/stored-times.ts'
+import { goesAhead, isOfChange, requireOneOfBoth, requireSettled } from '../core/maintain/start/going-ahead.ts'
 import {
   asScheduledResume,
   otherProgramWarning,
   refuseOtherChange,
   refuseOtherCommand,
-} from '../core/maintain/prepare.ts'
-import { changeOf, type RunRecord } from '../core/maintain/record.ts'
-import { withoutTimesAhead } from '../core/maintain/stored-times.ts'
+} from '../core/maintain/start/prepare.ts'
+import { withFinishedNodes } from '../core/maintain/turns/command-stage.ts'
+import { nodesByName, suspectsOfRun } from '../core/maintain/turns/node-changes.ts'
 import { findBrokenNodes, listNodes } from './node-marks.ts'
 import { observePresence } from './run-lock.ts'
-import { type Found, readRun, type StoredRun } from './run-store.ts'
+import { type FoundRuns, readRun, type StoredRun } from './run-store.ts'
 import { refuseFrozen, refuseLiveRun, type Session, takeLock } from './session.ts'
 
 /** Refuses the request if another run is alive, or if runs are frozen. A request that may change the unfinished run takes the lock. */
@@ -54,7 +54,7 @@ async function goAhead(
 }
 
 /** Reads the unfinished run, under the lock if the request may change it, and decides whether the request continues it. */
-export async function findRun(session: Session): Promise<Found & { readonly request: MaintainRequest }> {
+export async function findRun(session: Session): Promise<FoundRuns & { readonly request: MaintainRequest }> {
   const { request, cluster, caller } = session
   const mayResume =
     request.mode === 'start' && isRepeatable(request) && (await readRun(cluster.client, [])) !== undefined

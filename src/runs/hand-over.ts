@@ -2,8 +2,8 @@
 
 import type { Node } from '../api/builtin/node.ts'
 import { patchNode } from '../controllers/cluster/write-node.ts'
-import type { Account } from '../core/maintain/account.ts'
-import { hasHandOverTaint, nodeToHandOver, withHandOver, withoutHandOver } from '../core/maintain/hand-over.ts'
+import type { Account } from '../core/maintain/end/account.ts'
+import { hasHandOverTaint, nodeToHandOver, withHandOver, withoutHandOver } from '../core/maintain/end/hand-over.ts'
 import { ifKubeError, isKubeError } from '../kube/errors.ts'
 import { listNodes } from './node-marks.ts'
 import type { Session } from './session.ts'

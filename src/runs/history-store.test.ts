@@ -4,7 +4,7 @@ import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
 import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { formatTimestamp } from '../api/timestamp.ts'
 import { DAY_MS } from '../base/day.ts'
-import type { HistoryEntry } from '../core/maintain/history.ts'
+import type { HistoryEntry } from '../core/maintain/receipts/history.ts'
 import { addToHistory, HISTORY_OBJECT, packHistory, readHistory } from './history-store.ts'
 
 const FIRST = Date.parse('2030-01-01T03:00:00Z')

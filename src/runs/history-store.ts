@@ -4,13 +4,19 @@ import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
 import type { Node } from '../api/builtin/node.ts'
 import { errorMessage } from '../base/error-message.ts'
-import { type Account, accountOf } from '../core/maintain/account.ts'
-import type { Ending } from '../core/maintain/ending.ts'
-import { withRecalledReceipts } from '../core/maintain/forgotten-receipts.ts'
-import { type History, type HistoryEntry, historyEntryOf, withEntry, withoutOldest } from '../core/maintain/history.ts'
+import { type Account, accountOf } from '../core/maintain/end/account.ts'
+import type { Ending } from '../core/maintain/end/ending.ts'
 import { RunError } from '../core/maintain/maintain-request.ts'
-import { mayHaveForgotten } from '../core/maintain/receipts.ts'
-import { RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
+import { withRecalledReceipts } from '../core/maintain/receipts/forgotten-receipts.ts'
+import {
+  type History,
+  type HistoryEntry,
+  historyEntryOf,
+  withEntry,
+  withoutOldest,
+} from '../core/maintain/receipts/history.ts'
+import { mayHaveForgotten } from '../core/maintain/receipts/receipts.ts'
+import { RUN_OBJECT, type RunRecord } from '../core/maintain/record/record.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'

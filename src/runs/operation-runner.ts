@@ -9,15 +9,15 @@ import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ClusterSession } from '../controllers/cluster/sessions.ts'
 import type { ControllerDeps } from '../controllers/deps.ts'
 import { createOperationController } from '../controllers/node-operation/controller.ts'
-import { renderCheck } from '../core/maintain/checks.ts'
-import { withFinishedNodes } from '../core/maintain/command-stage.ts'
-import { needsCopy, withStatuses } from '../core/maintain/copy-statuses.ts'
-import { hasRebooted } from '../core/maintain/node-changes.ts'
-import { withAcknowledged } from '../core/maintain/parts.ts'
-import { isSkipped, type RunRecord, verbOf } from '../core/maintain/record.ts'
-import type { RunRequests } from '../core/maintain/requests.ts'
-import { resumedStatus } from '../core/maintain/resume.ts'
-import { renderCluster, renderOperation, requestOf } from '../core/maintain/run-objects.ts'
+import { renderCheck } from '../core/maintain/command/checks.ts'
+import { needsCopy, withStatuses } from '../core/maintain/record/copy-statuses.ts'
+import type { Interventions } from '../core/maintain/record/interventions.ts'
+import { withAcknowledged } from '../core/maintain/record/parts.ts'
+import { isSkipped, type RunRecord, verbOf } from '../core/maintain/record/record.ts'
+import { renderCluster, renderOperation, requestOf } from '../core/maintain/record/run-objects.ts'
+import { resumedStatus } from '../core/maintain/start/resume.ts'
+import { withFinishedNodes } from '../core/maintain/turns/command-stage.ts'
+import { hasRebooted } from '../core/maintain/turns/node-changes.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import { MAINTAINED_CLUSTER } from '../core/nodes/state/command.ts'
 import { lockOf } from '../core/nodes/state/held-cluster.ts'
@@ -54,7 +54,7 @@ interface OperationRunnerOptions extends CommandProviderOptions {
   readonly clientAt: ClientAt
   readonly checks: RunChecks
   /** The run's lock, which has the freezes and the cancellation that people have requested. */
-  readonly lock: { readonly requests: RunRequests }
+  readonly lock: { readonly requests: Interventions }
   readonly hold: Caller['hold'] | undefined
   readonly say: Caller['say']
   /** Starts the API server that stores the run's ManagedCluster and NodeOperation. Default: an in-memory server in this process. */

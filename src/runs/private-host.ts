@@ -8,7 +8,7 @@ import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { fnv1a64 } from '../base/fnv.ts'
 import type { ControllerDeps } from '../controllers/deps.ts'
-import { describeRequest, type RunRequest } from '../core/maintain/requests.ts'
+import { describeIntervention, type Intervention } from '../core/maintain/record/interventions.ts'
 import { renderFreeze } from '../core/nodes/state/freeze.ts'
 import { createPki, renderKubeconfig, startControlPlane } from '../embedded-kubernetes/control-plane/index.ts'
 import type { KubeClient } from '../kube/client/client.ts'
@@ -60,10 +60,10 @@ export async function startPrivateHost(clock: Clock): Promise<{ readonly client:
 export async function mirrorFreezes(
   { client, caches }: Pick<ControllerDeps, 'client' | 'caches'>,
   cluster: ManagedCluster,
-  freezes: readonly RunRequest[],
+  freezes: readonly Intervention[],
   hold: string | undefined,
 ): Promise<void> {
-  const wanted = new Map(freezes.map((freeze) => [`freeze-${fnv1a64(freeze.id)}`, describeRequest(freeze)]))
+  const wanted = new Map(freezes.map((freeze) => [`freeze-${fnv1a64(freeze.id)}`, describeIntervention(freeze)]))
   if (hold !== undefined) wanted.set('hold', `by its round, because ${hold}`)
   const present = caches.triggers.list().map(({ metadata }) => metadata)
   for (const [name, reason] of wanted)

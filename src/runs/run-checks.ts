@@ -5,10 +5,10 @@
 
 import type { Node } from '../api/builtin/node.ts'
 import type { AsyncCheck } from '../controllers/cluster/health/check.ts'
-import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../core/maintain/checks.ts'
+import { describeEnding, judgesOneNode, optionOf, type RunCheck } from '../core/maintain/command/checks.ts'
+import { valuesOf } from '../core/maintain/command/targets.ts'
 import { askTimeoutMs, quotingRefusal } from '../core/maintain/maintain-request.ts'
-import type { CommandOutcome, RunOptions } from '../core/maintain/record.ts'
-import { valuesOf } from '../core/maintain/targets.ts'
+import type { CommandOutcome, RunOptions } from '../core/maintain/record/record.ts'
 import { named } from '../core/nodes/state/problem.ts'
 import type { Caller } from './caller.ts'
 import type { Session } from './session.ts'

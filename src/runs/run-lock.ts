@@ -4,9 +4,9 @@ import { type CoordinationLease, LEASES } from '../api/builtin/coordination.ts'
 import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { Annotation } from '../api/v1alpha1/labels.ts'
 import { errorMessage } from '../base/error-message.ts'
-import { RUN_OBJECT } from '../core/maintain/record.ts'
-import { type RunRequests, requestsOf } from '../core/maintain/requests.ts'
-import type { LeaseSighting } from '../core/maintain/run-life.ts'
+import { type Interventions, interventionsOf } from '../core/maintain/record/interventions.ts'
+import { RUN_OBJECT } from '../core/maintain/record/record.ts'
+import type { LeaseSighting } from '../core/maintain/record/run-life.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { isLoginError } from '../kube/client/connection.ts'
 import type { Clock } from '../kube/clock.ts'
@@ -61,8 +61,8 @@ export class RunLock {
   }
 
   /** Returns the requests to this process, as of the last renewal. A write to the Lease makes that renewal read it again. */
-  get requests(): RunRequests {
-    const { freezes, cancel } = requestsOf(this.#lease.lease())
+  get requests(): Interventions {
+    const { freezes, cancel } = interventionsOf(this.#lease.lease())
     return cancel?.holder === this.identity ? { freezes, cancel } : { freezes }
   }
 
@@ -146,7 +146,7 @@ export class RunLock {
 interface LeaseContent {
   readonly holder: string
   readonly renewTime?: string | null | undefined
-  readonly requests: RunRequests
+  readonly requests: Interventions
 }
 
 /**
@@ -156,11 +156,11 @@ interface LeaseContent {
  */
 export async function updateLease(
   client: KubeClient,
-  change: (holder: string, requests: RunRequests) => LeaseContent | undefined,
+  change: (holder: string, requests: Interventions) => LeaseContent | undefined,
 ): Promise<void> {
   for (;;) {
     const lease = await getIfPresent(client, LEASES, RUN_OBJECT)
-    const content = change(lease?.spec?.holderIdentity ?? '', requestsOf(lease))
+    const content = change(lease?.spec?.holderIdentity ?? '', interventionsOf(lease))
     try {
       return content && (await writeLease(client, lease, content))
     } catch (error) {
@@ -188,7 +188,7 @@ async function writeLease(
 }
 
 export interface Presence extends LeaseSighting {
-  readonly requests: RunRequests
+  readonly requests: Interventions
 }
 
 /**
@@ -210,7 +210,7 @@ export async function observePresence(
     lease = await getIfPresent(client, LEASES, RUN_OBJECT)
   }
   const holder = lease?.spec?.holderIdentity || undefined
-  const requests = requestsOf(lease)
+  const requests = interventionsOf(lease)
   if (holder === undefined || !isInDoubt()) return { live: holder, requests }
   return { live: undefined, silent: { holder, lastRenewal: lease?.spec?.renewTime ?? undefined }, requests }
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { FakeClock } from '../../test/support/fakes/fake-clock.ts'
 import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
-import type { RunRecord } from '../core/maintain/record.ts'
+import type { RunRecord } from '../core/maintain/record/record.ts'
 import { RunLock } from './run-lock.ts'
 import { RunStore, readRun } from './run-store.ts'
 

@@ -5,9 +5,15 @@ import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
 import type { Node } from '../api/builtin/node.ts'
 import { createKeyedQueue } from '../base/keyed-queue.ts'
 import { parseJson } from '../base/parse-json.ts'
-import type { FoundRun } from '../core/maintain/prepare.ts'
-import { type CommandRecord, changeOf, isSameChange, RUN_OBJECT, type RunRecord } from '../core/maintain/record.ts'
-import { fromStored, rememberedEntry, type StoredRecord, toStored } from '../core/maintain/stored-record.ts'
+import {
+  type CommandRecord,
+  changeOf,
+  isSameChange,
+  RUN_OBJECT,
+  type RunRecord,
+} from '../core/maintain/record/record.ts'
+import { fromStored, rememberedEntry, type StoredRecord, toStored } from '../core/maintain/record/stored-record.ts'
+import type { FoundRun } from '../core/maintain/start/prepare.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { deleteExact } from '../kube/delete-exact.ts'
 import { isKubeError, KubeError } from '../kube/errors.ts'
@@ -36,7 +42,7 @@ export interface StoredRun extends FoundRun {
   readonly isWaiting?: true
 }
 
-export interface Found {
+export interface FoundRuns {
   /** The unfinished run that the request continues or gives up. */
   readonly stored?: StoredRun | undefined
   /** The record of that run as it is stored, if a schedule has replaced its options in `stored`. */
@@ -114,7 +120,7 @@ export class RunStore {
   readonly #waiting: string | undefined
   readonly #writes = createKeyedQueue()
 
-  constructor(client: KubeClient, lock: RunLock, record: RunRecord, { stored, overtaken }: Found = {}) {
+  constructor(client: KubeClient, lock: RunLock, record: RunRecord, { stored, overtaken }: FoundRuns = {}) {
     this.record = record
     this.remembered = new Map(stored?.remembered)
     this.#client = client

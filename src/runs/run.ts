@@ -10,19 +10,19 @@ import { parseDuration } from '../api/duration.ts'
 import { NodeReason } from '../api/v1alpha1/node-reasons.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { someOf } from '../base/some-of.ts'
-import { joinDigest } from '../core/maintain/command-digest.ts'
-import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/complete-plan.ts'
-import { refuseEarlierSuspects } from '../core/maintain/earlier-suspects.ts'
-import { aheadOf, changeOfRequest } from '../core/maintain/going-ahead.ts'
-import { predecessorOf } from '../core/maintain/hand-over.ts'
+import { joinDigest } from '../core/maintain/command/command-digest.ts'
+import { ownNodesOf, untouchableNodes, valuesOf } from '../core/maintain/command/targets.ts'
+import { predecessorOf } from '../core/maintain/end/hand-over.ts'
 import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
-import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/next-night.ts'
-import { withPart } from '../core/maintain/parts.ts'
-import { type Circumstances, newIdentity, newRecord, recordToResume, saltOf } from '../core/maintain/prepare.ts'
-import { isFinished, type RunRecord, roomOf } from '../core/maintain/record.ts'
-import { suspectsToRepair, withChangedRetried } from '../core/maintain/repair.ts'
-import { RUN_RIGHTS } from '../core/maintain/rights.ts'
-import { ownNodesOf, untouchableNodes, valuesOf } from '../core/maintain/targets.ts'
+import { withPart } from '../core/maintain/record/parts.ts'
+import { isFinished, type RunRecord, roomOf } from '../core/maintain/record/record.ts'
+import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/start/complete-plan.ts'
+import { refuseEarlierSuspects } from '../core/maintain/start/earlier-suspects.ts'
+import { aheadOf, changeOfRequest } from '../core/maintain/start/going-ahead.ts'
+import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/start/next-night.ts'
+import { type Circumstances, newIdentity, newRecord, recordToResume, saltOf } from '../core/maintain/start/prepare.ts'
+import { suspectsToRepair, withChangedRetried } from '../core/maintain/start/repair.ts'
+import { RUN_RIGHTS } from '../core/maintain/start/rights.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import { isLoginError, LOG_IN } from '../kube/client/connection.ts'
 import { isKubeError } from '../kube/errors.ts'
@@ -44,7 +44,7 @@ import { GRANT_RIGHTS, newPart, requirePlaceholders, requireRights } from './req
 import { refuseRejected } from './rounds/mark-store.ts'
 import { RunChecks } from './run-checks.ts'
 import { RunLock } from './run-lock.ts'
-import { type Found, RunStore } from './run-store.ts'
+import { type FoundRuns, RunStore } from './run-store.ts'
 import { endOfWork, haltOf, roundStartOf, type Session } from './session.ts'
 
 /** @throws KubeError if a request fails before the run has begun, and whatever a callback throws. */
@@ -141,7 +141,7 @@ async function startRunner(
   return runner
 }
 
-function recordOf(session: Session, { stored, overtaken }: Found, nodes: readonly Node[]): RunRecord {
+function recordOf(session: Session, { stored, overtaken }: FoundRuns, nodes: readonly Node[]): RunRecord {
   const { request } = session
   const circumstances = circumstancesOf(session, nodes)
   if (request.mode !== 'start') return recordToResume(request, stored, circumstances)
@@ -159,7 +159,7 @@ function withRepairs(session: Session, record: RunRecord | undefined, nodes: rea
   return { ...session, request: { ...request, retry: [...request.retry, ...suspects] } }
 }
 
-async function planAndRun(asked: Session, found: Found): Promise<Outcome> {
+async function planAndRun(asked: Session, found: FoundRuns): Promise<Outcome> {
   const { caller, cluster, lock } = asked
   const { stored } = found
   const nodes = await listNodesFor(cluster.client, changeOfRequest(asked.request), (text) =>
@@ -213,7 +213,10 @@ async function planToShow(request: MaintainRequest, plan: RolloutPlan, checks: R
 }
 
 /** Chooses the nodes, and returns the plan with the refusals and notes of the command line. */
-async function makePlan(run: Session & Found & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
+async function makePlan(
+  run: Session & FoundRuns & Pick<Run, 'runner' | 'store'>,
+  nodes: readonly Node[],
+): Promise<Choice> {
   const { caller, request, runner, store } = run
   const { onlyIf, isNextNight, inRound } = request
   const choice = await chooseNodes({

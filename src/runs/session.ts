@@ -1,8 +1,8 @@
 /** The state and helpers that starting, resuming and aborting a run of `kobe node maintain` or `retire` share. */
 
-import type { Predecessor } from '../core/maintain/hand-over.ts'
+import type { Predecessor } from '../core/maintain/end/hand-over.ts'
 import { editedError, type Halt, type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
-import { describeRequest, type RunRequests } from '../core/maintain/requests.ts'
+import { describeIntervention, type Interventions } from '../core/maintain/record/interventions.ts'
 import { asSnapshot } from '../core/maintain/rounds/round.ts'
 import { describeOpening, SEARCH_MS } from '../core/nodes/schedule/windows.ts'
 import { occurrences, union } from '../core/weekly/occurrences.ts'
@@ -83,10 +83,10 @@ export function refuseLiveRun(holder: string | undefined): void {
     })
 }
 
-export function refuseFrozen({ freezes }: RunRequests): void {
+export function refuseFrozen({ freezes }: Interventions): void {
   if (freezes.length > 0)
     throw new RunError('Refused', 'runs are frozen in this cluster', {
-      why: freezes.map((freeze) => `frozen ${describeRequest(freeze)}`).join('; '),
+      why: freezes.map((freeze) => `frozen ${describeIntervention(freeze)}`).join('; '),
       fix: 'ask whoever froze it to run `kobe node unfreeze` with --context; nothing was changed',
       waitsFor: 'Freeze',
     })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { MINUTE, T0 } from '../../test/support/fixtures/builders.ts'
 import { seededRandom } from '../../test/support/fixtures/seeded-random.ts'
-import { MAX_NODES, type RunRecord } from '../core/maintain/record.ts'
+import { MAX_NODES, type RunRecord } from '../core/maintain/record/record.ts'
 import { EMPTY_TIMELINE, type Timeline, type Turn } from '../core/timeline/timeline.ts'
 import { storedTimeline, withTimeline } from './stored-timeline.ts'
 

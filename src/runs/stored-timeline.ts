@@ -1,6 +1,6 @@
 /** Keeps a copy of a maintenance run's timeline in its record, so that the report of a resumed run covers the run from its start. */
 import { omitUndefined } from '../base/omit-undefined.ts'
-import type { RunRecord } from '../core/maintain/record.ts'
+import type { RunRecord } from '../core/maintain/record/record.ts'
 import { type Timeline, trimTimeline } from '../core/timeline/timeline.ts'
 import { packJson, unpackJson } from '../kube/owned-record.ts'
 

@@ -7,15 +7,6 @@
 import { type CoordinationLease, LEASES, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode } from '../../api/node-facts.ts'
-import { hasHeartbeat, meaningOfHeartbeat, stageOf } from '../../core/maintain/command-stage.ts'
-import {
-  idOf,
-  isSubjectOf,
-  nodesByName,
-  withForeignChanges,
-  withStartedCommand,
-  withVanishedNodes,
-} from '../../core/maintain/node-changes.ts'
 import {
   type CommandOutcome,
   type CommandRecord,
@@ -25,15 +16,24 @@ import {
   unfinishedCommands,
   wayOfRun,
   withCommand,
-} from '../../core/maintain/record.ts'
-import { nodesInProgress } from '../../core/maintain/resume.ts'
+} from '../../core/maintain/record/record.ts'
 import {
   retiredStageOf,
   retirementStageOf,
   withReplacements,
   withRetirementEnd,
   withStartedRetirement,
-} from '../../core/maintain/retirement-stage.ts'
+} from '../../core/maintain/retire/retirement-stage.ts'
+import { nodesInProgress } from '../../core/maintain/start/resume.ts'
+import { hasHeartbeat, meaningOfHeartbeat, stageOf } from '../../core/maintain/turns/command-stage.ts'
+import {
+  idOf,
+  isSubjectOf,
+  nodesByName,
+  withForeignChanges,
+  withStartedCommand,
+  withVanishedNodes,
+} from '../../core/maintain/turns/node-changes.ts'
 import { COMMAND_PROVIDER } from '../../core/nodes/state/command.ts'
 import { withDevices } from '../../core/nodes/state/offer.ts'
 import { isPassing } from '../../core/placement/model.ts'

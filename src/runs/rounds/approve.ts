@@ -2,7 +2,7 @@
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { isSameCommand } from '../../core/maintain/command-digest.ts'
+import { isSameCommand } from '../../core/maintain/command/command-digest.ts'
 import { invalid, RunError, refusal } from '../../core/maintain/maintain-request.ts'
 import { type Decisions, rejectionOf, rejectionsOf, type Signature } from '../../core/maintain/rounds/decisions.ts'
 import { brokenNodes } from '../../core/maintain/rounds/judge-cluster.ts'
@@ -11,24 +11,24 @@ import { hasReached, latestRound } from '../../core/maintain/rounds/round-mark.t
 import { askUser } from '../require-rights.ts'
 import type { Proposal, RoundOutcome, RoundStatus } from './round-caller.ts'
 import { RoundJudge, wordingOf } from './round-judge.ts'
-import { readRows } from './round-status.ts'
 import {
   awaitNodes,
   gateOf,
   inAll,
   marksIn,
   presentRound,
+  type RoundSession,
   reach,
   refreshAll,
   roundOf,
-  type Venue,
   weakeningsIn,
-} from './venue.ts'
+} from './round-session.ts'
+import { readRows } from './round-status.ts'
 
 /** Whoever has seen harm may delete the node before a round's process runs. A reader without the right to write stores nothing. */
-async function keepHarm(venue: Venue, judge: RoundJudge): Promise<void> {
+async function keepHarm(session: RoundSession, judge: RoundJudge): Promise<void> {
   const { decisions, round } = judge
-  await inAll(venue, async (watch) => {
+  await inAll(session, async (watch) => {
     const { trouble } = judge.judgementOf(watch)?.mark ?? {}
     if (trouble)
       await watch.update(({ mark }) =>
@@ -40,11 +40,11 @@ async function keepHarm(venue: Venue, judge: RoundJudge): Promise<void> {
   })
 }
 
-async function lookAt(venue: Venue): Promise<{ judge: RoundJudge; status: RoundStatus }> {
-  const judge = new RoundJudge(venue.asked, venue.watches, presentRound(venue), 'Looks')
+async function lookAt(session: RoundSession): Promise<{ judge: RoundJudge; status: RoundStatus }> {
+  const judge = new RoundJudge(session.asked, session.watches, presentRound(session), 'Looks')
   await judge.judgeAll()
   const { round, decisions } = judge
-  const marks = marksIn(venue)
+  const marks = marksIn(session)
   const { number, ended } = latestRound(marks) ?? {}
   const roundStart = marks.some((mark) => hasReached(mark, round)) ? round.roundStart : undefined
   const status = {
@@ -52,15 +52,17 @@ async function lookAt(venue: Venue): Promise<{ judge: RoundJudge; status: RoundS
     ended,
     roundStart,
     rejection: rejectionOf(decisions, round),
-    rows: await readRows(venue, judge),
+    rows: await readRows(session, judge),
   }
-  await keepHarm(venue, judge)
+  await keepHarm(session, judge)
   return { judge, status }
 }
 
-export async function readStatus(venue: Venue): Promise<RoundStatus & { readonly rejected: RunError | undefined }> {
-  await refreshAll(venue)
-  const { judge, status } = await lookAt(venue)
+export async function readStatus(
+  session: RoundSession,
+): Promise<RoundStatus & { readonly rejected: RunError | undefined }> {
+  await refreshAll(session)
+  const { judge, status } = await lookAt(session)
   return { ...status, rejected: judge.rejectedError() }
 }
 
@@ -68,7 +70,7 @@ interface Draft extends Pick<Proposal, 'contexts' | 'setAside' | 'weakenings'> {
   signed(signature: Signature): Partial<Decisions>
 }
 
-function ofWave({ asked, watches }: Venue, judge: RoundJudge, { ended, roundStart }: RoundStatus): Draft {
+function ofWave({ asked, watches }: RoundSession, judge: RoundJudge, { ended, roundStart }: RoundStatus): Draft {
   const wave = asked.waves.find(({ contexts }) => contexts.includes(asked.only ?? ''))
   if (!wave?.needsApproval)
     throw invalid(
@@ -106,7 +108,7 @@ function ofWave({ asked, watches }: Venue, judge: RoundJudge, { ended, roundStar
 }
 
 /** It also sets aside the nodes that an earlier command has broken, but that command stays rejected. */
-function ofRejection({ asked, watches }: Venue, { decisions, round }: RoundJudge, { rows }: RoundStatus): Draft {
+function ofRejection({ asked, watches }: RoundSession, { decisions, round }: RoundJudge, { rows }: RoundStatus): Draft {
   const lifted = rejectionsOf(decisions, round)
   const brokenBy = (rejections: Decisions['rejections']): string[] =>
     watches.flatMap(({ context, objects }) =>
@@ -136,9 +138,9 @@ function ofRejection({ asked, watches }: Venue, { decisions, round }: RoundJudge
 }
 
 /** The history names the person as that of an approval for no cluster. */
-function ofGate(venue: Venue, { round }: RoundJudge): Draft {
-  const weakenings = weakeningsIn(venue)
-  if (venue.asked.only !== undefined) throw weakenedError(weakenings, wordingOf(venue.asked))
+function ofGate(session: RoundSession, { round }: RoundJudge): Draft {
+  const weakenings = weakeningsIn(session)
+  if (session.asked.only !== undefined) throw weakenedError(weakenings, wordingOf(session.asked))
   const { number, digest, roundStart } = round
   const approval = { round: number, digest, roundStart, clusters: [], after: [], accepts: weakenings.join('; ') }
   return {
@@ -146,16 +148,16 @@ function ofGate(venue: Venue, { round }: RoundJudge): Draft {
     setAside: [],
     weakenings,
     signed: (signature) => ({
-      gate: gateOf(venue),
+      gate: gateOf(session),
       approvals: [{ id: `${digest} ${signature.time}`, ...approval, ...signature }],
     }),
   }
 }
 
 /** Whoever has the script has probably reviewed that one, and must not approve another. */
-function requireSameScript(venue: Venue, { round }: RoundJudge): void {
-  const [file] = venue.asked.request.scripts?.files ?? []
-  if (file !== undefined && !isSameCommand(roundOf(venue, round).digest, round.digest))
+function requireSameScript(session: RoundSession, { round }: RoundJudge): void {
+  const [file] = session.asked.request.scripts?.files ?? []
+  if (file !== undefined && !isSameCommand(roundOf(session, round).digest, round.digest))
     throw refusal(
       `the round has another script than your ${file}`,
       'an approval would let that other script through',
@@ -163,19 +165,19 @@ function requireSameScript(venue: Venue, { round }: RoundJudge): void {
     )
 }
 
-export async function approve(venue: Venue): Promise<RoundOutcome> {
-  const { asked, caller, watches, first } = venue
-  await reach(venue)
-  await awaitNodes(venue)
-  const { judge, status } = await lookAt(venue)
+export async function approve(session: RoundSession): Promise<RoundOutcome> {
+  const { asked, caller, watches, first } = session
+  await reach(session)
+  await awaitNodes(session)
+  const { judge, status } = await lookAt(session)
   const answering = watches.find(({ state }) => !state.silence)
   const lost = new RunError('Lost', 'no cluster of the file has stored the approval', {
     fix: 'check the connection, and repeat the command',
   })
   if (answering === undefined) throw lost
   const ofCommand = asked.only === undefined ? ofRejection : ofWave
-  const { signed, ...draft } = (weakeningsIn(venue).length > 0 ? ofGate : ofCommand)(venue, judge, status)
-  if (draft.contexts.length > 0) requireSameScript(venue, judge)
+  const { signed, ...draft } = (weakeningsIn(session).length > 0 ? ofGate : ofCommand)(session, judge, status)
+  if (draft.contexts.length > 0) requireSameScript(session, judge)
   const approved = { ...status, ...draft }
   await caller.confirm(approved)
   const user = await askUser(answering.cluster, first.caller.cancel)

@@ -2,7 +2,7 @@
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { abortedEnding, endingOf } from '../../core/maintain/ending.ts'
+import { abortedEnding, endingOf } from '../../core/maintain/end/ending.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { newRejection, rejectionOf } from '../../core/maintain/rounds/decisions.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
@@ -13,14 +13,14 @@ import type { ClusterWatch } from './cluster-watch.ts'
 import { notify } from './end-round.ts'
 import type { RoundOutcome } from './round-caller.ts'
 import { decisionsIn, markIn, RoundJudge } from './round-judge.ts'
+import { awaitNodes, marksIn, type RoundSession, refreshAll, runIn } from './round-session.ts'
 import { readRows } from './round-status.ts'
-import { awaitNodes, marksIn, refreshAll, runIn, type Venue } from './venue.ts'
 
 type Ended = NonNullable<RoundMark['ended']>
 
 /** Marks the round as ended in each cluster that it has reached. One mark suffices, so a cluster that does not answer is left as it is. */
-async function endMarks(venue: Venue, round: Round, ended: Ended): Promise<void> {
-  const { asked, watches, caller } = venue
+async function endMarks(session: RoundSession, round: Round, ended: Ended): Promise<void> {
+  const { asked, watches, caller } = session
   for (const watch of watches.filter(({ state }) => !state.silence)) {
     // A change that is applied once keeps its evidence for a further round anyway.
     const isAwaited =
@@ -43,7 +43,11 @@ async function endMarks(venue: Venue, round: Round, ended: Ended): Promise<void>
     })
 }
 
-async function abortIn({ caller }: Venue, context: string, request: MaintainRequest): Promise<RunError | undefined> {
+async function abortIn(
+  { caller }: RoundSession,
+  context: string,
+  request: MaintainRequest,
+): Promise<RunError | undefined> {
   const outcome = await runIn(caller, context, request, () => ({ receivers: [] }))
   return typeof outcome === 'string' ? lostError(context, outcome) : outcome.error
 }
@@ -58,24 +62,24 @@ const lostError = (context: string, why: string): RunError =>
  * Ends the round, and the runs that it has left with blocked or failed nodes, which would refuse every other change. The run
  * of a schedule stays: it lets other changes go ahead, and remembers which nodes have failed, and since when it waits for a job.
  */
-export async function closeRound(venue: Venue, round: Round, ended: Exclude<Ended, 'Aborted'>): Promise<void> {
-  const request = { ...venue.asked.request, mode: 'abort', hasSelectors: false, keepsVerdict: true } as const
-  for (const { context, reading, state } of venue.watches) {
+export async function closeRound(session: RoundSession, round: Round, ended: Exclude<Ended, 'Aborted'>): Promise<void> {
+  const request = { ...session.asked.request, mode: 'abort', hasSelectors: false, keepsVerdict: true } as const
+  for (const { context, reading, state } of session.watches) {
     if (!reading?.record || reading.record.options.scheduled || state.silence) continue
-    const error = await abortIn(venue, context, request)
+    const error = await abortIn(session, context, request)
     if (error)
-      venue.caller.say(
+      session.caller.say(
         'Warning',
         `warning: ${context} keeps an unfinished run, which your line with --context and --abort removes: ${error.message}`,
       )
   }
-  await endMarks(venue, round, ended)
+  await endMarks(session, round, ended)
 }
 
 /** The rejection is stored first, so that a process which dies between the two leaves no round that the next night would begin anew. */
-async function rejectAndEnd(venue: Venue, judge: RoundJudge): Promise<void> {
+async function rejectAndEnd(session: RoundSession, judge: RoundJudge): Promise<void> {
   const { round } = judge
-  const { asked, watches, first } = venue
+  const { asked, watches, first } = session
   const { cluster } = watches.find(({ state }) => !state.silence) ?? first
   const time = formatTimestamp(cluster.clock.now())
   const cause = [
@@ -91,9 +95,9 @@ async function rejectAndEnd(venue: Venue, judge: RoundJudge): Promise<void> {
     throw new RunError('Lost', 'no cluster of the file has stored the abort', {
       fix: 'check the connection, and repeat the abort',
     })
-  await endMarks(venue, round, 'Aborted')
+  await endMarks(session, round, 'Aborted')
   const ending = abortedEnding(`${cause}, so the command is rejected`, judge.rejectedError()?.advice.fix)
-  await notify(venue, { round: round.number, rows: [], ...ending }, { isDone: false })
+  await notify(session, { round: round.number, rows: [], ...ending }, { isDone: false })
 }
 
 /** An abort has no command, so it is about the one that the round had last. */
@@ -105,22 +109,22 @@ const hasSomethingToAbort = ({ reading, objects }: ClusterWatch): boolean =>
   reading?.record !== undefined || (reading?.hasRun === false && objects.nodes?.some(hasTraces) === true)
 
 /** Rejects the round's command, and gives up the round and its runs. With `--context`, it gives up only that cluster's run. */
-export async function abortRound(venue: Venue): Promise<RoundOutcome> {
-  const { asked, caller, watches } = venue
+export async function abortRound(session: RoundSession): Promise<RoundOutcome> {
+  const { asked, caller, watches } = session
   const { request, only } = asked
   const inScope = watches.filter(({ context }) => context === (only ?? context))
-  const open = only === undefined ? openRound(marksIn(venue)) : undefined
+  const open = only === undefined ? openRound(marksIn(session)) : undefined
   const judge = open && !request.isDryRun ? new RoundJudge(asked, watches, open, 'Stores') : undefined
-  await awaitNodes(venue)
+  await awaitNodes(session)
   const withRun = inScope.filter(hasSomethingToAbort)
   if (!request.isDryRun && (open || withRun.length > 0)) await caller.confirm('abort')
   // The round ends first, so that a process which is waiting starts no run between two of the aborts.
-  if (judge) await rejectAndEnd(venue, judge)
+  if (judge) await rejectAndEnd(session, judge)
   const errors = inScope.map(({ context, state: { silence } }) => silence && lostError(context, silence.message))
-  for (const { context } of withRun) errors.push(await abortIn(venue, context, request))
-  await refreshAll(venue)
+  for (const { context } of withRun) errors.push(await abortIn(session, context, request))
+  await refreshAll(session)
   // An abort lacks the selectors and `olderThan` too, without which any count of nodes would mislead.
-  const rows = (judge ? await readRows(venue, judge) : []).map((row) => ({ ...row, nodes: [], controlNodes: [] }))
+  const rows = (judge ? await readRows(session, judge) : []).map((row) => ({ ...row, nodes: [], controlNodes: [] }))
   const error = errors.find(Boolean)
   return {
     ...(error ? endingOf({ error }) : abortedEnding('')),

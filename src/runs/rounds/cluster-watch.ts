@@ -3,15 +3,15 @@
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { createKeyedQueue } from '../../base/keyed-queue.ts'
-import { withDecisions } from '../../core/maintain/history.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
-import { changeOf, type RunRecord } from '../../core/maintain/record.ts'
-import { describeRequest } from '../../core/maintain/requests.ts'
+import { withDecisions } from '../../core/maintain/receipts/history.ts'
+import { describeIntervention } from '../../core/maintain/record/interventions.ts'
+import { changeOf, type RunRecord } from '../../core/maintain/record/record.ts'
+import { MAX_OUTAGE_MS } from '../../core/maintain/record/run-life.ts'
 import { type Decisions, entriesOf, mergeDecisions } from '../../core/maintain/rounds/decisions.ts'
 import type { Trouble } from '../../core/maintain/rounds/judge-cluster.ts'
 import type { ClusterState } from '../../core/maintain/rounds/plan-round.ts'
 import { failureOfRun } from '../../core/maintain/rounds/round-mark.ts'
-import { MAX_OUTAGE_MS } from '../../core/maintain/run-life.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Caller, RunCluster } from '../caller.ts'
@@ -45,7 +45,7 @@ async function readCluster(cluster: RunCluster, request: MaintainRequest, signal
   // The mark is read last, because a run writes it before it gives up its lock and its record.
   const { mark, decisions } = await readStored(cluster, changeOf(request.options))
   const record = recordOfChange(run, changeOf(request.options))
-  const freeze = requests.freezes.map((one) => `frozen ${describeRequest(one)}`).join('; ') || undefined
+  const freeze = requests.freezes.map((one) => `frozen ${describeIntervention(one)}`).join('; ') || undefined
   const isStopped = record?.options.round === mark?.number && !mark?.ended && (!mark?.isFinished || live !== undefined)
   return {
     mark,

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { describeCauses, MAX_NAMED_NODES } from '../../api/node-outcomes.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { describeError, type Ending, endingOf, withOpenTrouble } from '../../core/maintain/ending.ts'
+import { describeError, type Ending, endingOf, withOpenTrouble } from '../../core/maintain/end/ending.ts'
 import { type RunError, unfinished } from '../../core/maintain/maintain-request.ts'
 import type { Wait } from '../../core/maintain/rounds/plan-round.ts'
 import { describeGaps } from '../../core/nodes/gaps/report-gaps.ts'
@@ -14,8 +14,8 @@ import { RunNotifier } from '../run-notifier.ts'
 import type { Session } from '../session.ts'
 import type { ClusterRow, RoundOutcome } from './round-caller.ts'
 import type { RoundJudge } from './round-judge.ts'
+import type { RoundSession } from './round-session.ts'
 import { describeRow, readRows } from './round-status.ts'
-import type { Venue } from './venue.ts'
 
 const asIdle = (row: ClusterRow): ClusterRow => (row.state === 'Waiting' ? { ...row, state: 'Idle' } : row)
 
@@ -117,7 +117,7 @@ function hasProgress({ wait, finished }: RoundStop): boolean {
   return !!finished && wait?.kind !== 'Trouble' && wait?.kind !== 'Silence'
 }
 
-function endingOfRound({ asked, first }: Venue, end: RoundStop, rows: readonly ClusterRow[]): Ending {
+function endingOfRound({ asked, first }: RoundSession, end: RoundStop, rows: readonly ClusterRow[]): Ending {
   const { failedIn = '', runs = new Map<string, Outcome>(), wait } = end
   const error = errorOf(end, rows)
   const isHeld = error?.kind !== 'Postponed' || wait?.kind === 'Trouble' || wait?.kind === 'Silence'
@@ -142,14 +142,14 @@ function endingOfRound({ asked, first }: Venue, end: RoundStop, rows: readonly C
  * The alert of a round has the ID of its first cluster. Release 0.10.0 named it after the first context, and also opened one
  * for the run in each cluster.
  */
-function alertIdsOf({ asked, first, watches }: Venue): string[] {
+function alertIdsOf({ asked, first, watches }: RoundSession): string[] {
   const fallback = fallbackId(asked.request, first.cluster)
   const own = [watches[0]?.id ?? fallback, fallback, hash('sha256', first.cluster.context).slice(0, 16)]
   return [...new Set([...own.map((id) => `waves-${id}`), ...watches.flatMap(({ id }) => id ?? [])])]
 }
 
-export async function notify(venue: Venue, outcome: RoundOutcome & Ending, end: RoundStop): Promise<void> {
-  const { asked, caller, first, watches } = venue
+export async function notify(session: RoundSession, outcome: RoundOutcome & Ending, end: RoundStop): Promise<void> {
+  const { asked, caller, first, watches } = session
   const { round = 'of waves', rows, verdict, hasCordons } = outcome
   // A line for one cluster says nothing about the schedule.
   const isWell =
@@ -157,7 +157,7 @@ export async function notify(venue: Venue, outcome: RoundOutcome & Ending, end: 
   const isTold = ({ type }: RunReceiver): boolean =>
     type === 'slack' && asked.only !== undefined && end.failedIn !== undefined
   const receivers = caller.receivers.filter((one) => (one.isHeartbeat ? isWell : !isTold(one)))
-  const [uid = '', ...formerUids] = alertIdsOf(venue)
+  const [uid = '', ...formerUids] = alertIdsOf(session)
   const notifier = new RunNotifier({
     ...{ ...asked, receivers, type: 'Round', clock: first.cluster.clock, caller: { ...first.caller, say: caller.say } },
     cluster: { name: asked.only ?? watches.map(({ context }) => context).join(', '), uid },
@@ -176,15 +176,19 @@ function withRejection(end: RoundStop, error: RunError | undefined): RoundStop &
 }
 
 /** `judge` is undefined if the line was refused before it had a round. A start outside of the window sends nothing, as for one cluster. */
-export async function endRound(venue: Venue, judge: RoundJudge | undefined, stop: RoundStop): Promise<RoundOutcome> {
-  const { request, only } = venue.asked
+export async function endRound(
+  session: RoundSession,
+  judge: RoundJudge | undefined,
+  stop: RoundStop,
+): Promise<RoundOutcome> {
+  const { request, only } = session.asked
   const end = withRejection(stop, judge?.rejectedError())
   const { failedIn, runError, wait, isDone, isIdle } = end
-  const found = (judge ? await readRows(venue, judge) : []).filter(({ context }) => context === (only ?? context))
+  const found = (judge ? await readRows(session, judge) : []).filter(({ context }) => context === (only ?? context))
   const rows = isIdle ? found.map(asIdle) : found
-  const outcome = { ...endingOfRound(venue, end, rows), round: judge?.round.number, rows, failedIn, runError }
+  const outcome = { ...endingOfRound(session, end, rows), round: judge?.round.number, rows, failedIn, runError }
   // The run of a line for one cluster has said what it did, and the round as a whole has not succeeded.
   const isSilent = outcome.error ? outcome.error.kind === 'OutsideWindow' : only !== undefined
-  if (!request.isDryRun && request.mode !== 'abort' && !isSilent) await notify(venue, outcome, end)
+  if (!request.isDryRun && request.mode !== 'abort' && !isSilent) await notify(session, outcome, end)
   return { ...outcome, round: isIdle ? undefined : outcome.round, waitsFor: isDone ? undefined : wait?.message }
 }

@@ -2,9 +2,9 @@
 
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { parseJson } from '../../base/parse-json.ts'
-import type { Account } from '../../core/maintain/account.ts'
+import type { Account } from '../../core/maintain/end/account.ts'
 import { RunError } from '../../core/maintain/maintain-request.ts'
-import { changeOf, RUN_OBJECT, type RunRecord } from '../../core/maintain/record.ts'
+import { changeOf, RUN_OBJECT, type RunRecord } from '../../core/maintain/record/record.ts'
 import { type Decisions, describeRejection, NO_DECISIONS, rejectionOf } from '../../core/maintain/rounds/decisions.ts'
 import { steadyControllers } from '../../core/maintain/rounds/failing-workloads.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'

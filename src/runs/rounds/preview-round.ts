@@ -10,7 +10,7 @@ import type { ClusterWatch } from './cluster-watch.ts'
 import type { ClusterPlan, RoundRequest } from './round-caller.ts'
 import { requestIn } from './round-driver.ts'
 import type { RoundJudge } from './round-judge.ts'
-import { runIn, type Venue } from './venue.ts'
+import { type RoundSession, runIn } from './round-session.ts'
 
 const hasWork = ({ totalNodes, leftOut }: RolloutPlan, { isScheduled }: MaintainRequest): boolean =>
   totalNodes > 0 || leftOut.some(({ node, ...why }) => accountOfLeftOut({ name: node, ...why }).isLeft || !isScheduled)
@@ -40,7 +40,7 @@ function clusterPlanOf(
 
 /** Makes the plan of one cluster with a dry run. A cluster whose plan is unknown counts as due, so that it stays behind the gate. */
 async function preview(
-  { asked, caller }: Venue,
+  { asked, caller }: RoundSession,
   judge: RoundJudge,
   watch: ClusterWatch,
 ): Promise<Omit<ClusterPlan, 'wave'>> {
@@ -60,20 +60,20 @@ async function preview(
   return clusterPlanOf(watch, request, plan, outcome.error)
 }
 
-export async function previewAll(venue: Venue, judge: RoundJudge): Promise<ClusterPlan[]> {
+export async function previewAll(session: RoundSession, judge: RoundJudge): Promise<ClusterPlan[]> {
   const plans: ClusterPlan[] = []
   // One dry run at a time needs the memory of one.
-  for (const watch of venue.watches)
+  for (const watch of session.watches)
     plans.push({
-      ...(await preview(venue, judge, watch)),
-      wave: venue.asked.waves.findIndex(({ contexts }) => contexts.includes(watch.context)) + 1,
+      ...(await preview(session, judge, watch)),
+      wave: session.asked.waves.findIndex(({ contexts }) => contexts.includes(watch.context)) + 1,
     })
   return plans
 }
 
 /** Marks the clusters without due nodes in which one node will get the command again, so that the plan does not hide that drain. */
 export const withRepeats = (
-  { asked: { waves }, watches }: Venue,
+  { asked: { waves }, watches }: RoundSession,
   round: Round,
   plans: readonly ClusterPlan[],
 ): ClusterPlan[] =>

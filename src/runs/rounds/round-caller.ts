@@ -1,8 +1,8 @@
 /** Defines what passes between a round and its caller. */
 
 import type { NodeAccount } from '../../api/node-outcomes.ts'
-import type { NodeStanding } from '../../core/maintain/change-standing.ts'
 import type { MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
+import type { NodeStanding } from '../../core/maintain/receipts/change-standing.ts'
 import type { Rejection } from '../../core/maintain/rounds/decisions.ts'
 import type { Round, Wave } from '../../core/maintain/rounds/round.ts'
 import type { RoundMark } from '../../core/maintain/rounds/round-mark.ts'

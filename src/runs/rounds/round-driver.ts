@@ -2,7 +2,7 @@
 
 import { isControlNode } from '../../api/node-facts.ts'
 import { editedError, type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
-import { changeOf } from '../../core/maintain/record.ts'
+import { changeOf } from '../../core/maintain/record/record.ts'
 import { brokenNodes } from '../../core/maintain/rounds/judge-cluster.ts'
 import {
   holdOf,
@@ -16,13 +16,13 @@ import { failureOfRun, hasReached, isFinishedIn, markOfRound } from '../../core/
 import type { Clock } from '../../kube/clock.ts'
 import { ifKubeError } from '../../kube/errors.ts'
 import type { Caller, Outcome } from '../caller.ts'
+import { ClusterProgress } from './cluster-progress.ts'
 import { type ClusterWatch, TICK_MS } from './cluster-watch.ts'
 import { isOfRun, type RoundStop } from './end-round.ts'
 import { isOver, updateMark } from './mark-store.ts'
 import type { RoundCaller, RoundRequest } from './round-caller.ts'
 import type { RoundJudge } from './round-judge.ts'
-import { Seat } from './seat.ts'
-import { runIn, sameClusterError } from './venue.ts'
+import { runIn, sameClusterError } from './round-session.ts'
 
 /** Returns the request of one cluster's run. It goes on without the nodes that an approval has set aside, as long as they are out of order. */
 export function requestIn(
@@ -58,7 +58,7 @@ interface DriverOptions extends RoundRequest {
 
 export class RoundDriver {
   #options: DriverOptions
-  readonly #seats: readonly Seat[]
+  readonly #clusters: readonly ClusterProgress[]
   readonly #stopping = new AbortController()
   #wake = new AbortController()
   #failedIn: string | undefined
@@ -71,7 +71,7 @@ export class RoundDriver {
 
   constructor(options: DriverOptions, watches: readonly ClusterWatch[], isDue: (context: string) => boolean) {
     this.#options = options
-    this.#seats = watches.map((watch) => new Seat(watch, options.judge.round, isDue(watch.context)))
+    this.#clusters = watches.map((watch) => new ClusterProgress(watch, options.judge.round, isDue(watch.context)))
   }
 
   readonly wake = (): void => this.#wake.abort()
@@ -90,7 +90,7 @@ export class RoundDriver {
       if (!(await this.#step(plan))) break
       await clock.after(TICK_MS / 5, AbortSignal.any([this.#wake.signal, caller.cancel]))
     }
-    await Promise.all(this.#seats.map(({ running }) => running))
+    await Promise.all(this.#clusters.map(({ running }) => running))
     if (this.#crash) throw this.#crash.error
     const interrupted =
       caller.cancel.aborted &&
@@ -112,7 +112,7 @@ export class RoundDriver {
     const { clock, until = Number.POSITIVE_INFINITY } = this.#options
     const { stop, isDone, pass, wait } = plan
     const isInTime = clock.now() < until
-    const isBusy = this.#seats.some(({ running }) => running !== undefined)
+    const isBusy = this.#clusters.some(({ running }) => running !== undefined)
     if (stop) this.#stop(stop)
     if (stop || isDone || (!isInTime && !isBusy && !pass)) return false
     if (wait) this.#tell(wait)
@@ -134,13 +134,13 @@ export class RoundDriver {
 
   #observe(): RoundObserved {
     const { judge } = this.#options
-    return judge.observe(this.#seats.map((seat) => seat.observe(judge.stateOf(seat.watch))))
+    return judge.observe(this.#clusters.map((progress) => progress.observe(judge.stateOf(progress.watch))))
   }
 
   #plan(): RoundPlan {
     const observed = this.#observe()
-    const [stop] = this.#seats.flatMap((seat) => seat.ousting() ?? [])
-    const same = sameClusterError(this.#seats.map(({ watch }) => watch))
+    const [stop] = this.#clusters.flatMap((progress) => progress.ousting() ?? [])
+    const same = sameClusterError(this.#clusters.map(({ watch }) => watch))
     const script = this.#options.caller.editedScript?.()
     const error =
       stop ?? same ?? (script && editedError(script, 'repeat your command line, which begins at the first wave'))
@@ -148,22 +148,24 @@ export class RoundDriver {
   }
 
   async #execute({ start = [], pass = [] }: RoundPlan, mayStart: boolean): Promise<void> {
-    for (const seat of this.#seats) {
-      const own = start.find(({ context }) => context === seat.watch.context)
+    for (const progress of this.#clusters) {
+      const own = start.find(({ context }) => context === progress.watch.context)
       if (own && mayStart)
-        seat.running = this.#run(seat, own)
+        progress.running = this.#run(progress, own)
           .catch(this.crash)
-          .finally(() => this.#ended(seat))
+          .finally(() => this.#ended(progress))
     }
-    await Promise.all(this.#seats.filter(({ watch }) => pass.includes(watch.context)).map((seat) => this.#pass(seat)))
+    await Promise.all(
+      this.#clusters.filter(({ watch }) => pass.includes(watch.context)).map((progress) => this.#pass(progress)),
+    )
   }
 
-  #ended(seat: Seat): void {
-    seat.running = undefined
+  #ended(progress: ClusterProgress): void {
+    progress.running = undefined
     this.wake()
   }
 
-  async #pass({ watch }: Seat): Promise<void> {
+  async #pass({ watch }: ClusterProgress): Promise<void> {
     const { judge, request, caller } = this.#options
     const { round } = judge
     const { clock } = watch.cluster
@@ -178,14 +180,14 @@ export class RoundDriver {
     await watch.refresh()
   }
 
-  #callerFor(seat: Seat, caller: Caller): Partial<Caller> {
+  #callerFor(progress: ClusterProgress, caller: Caller): Partial<Caller> {
     return {
       cancel: AbortSignal.any([caller.cancel, this.#stopping.signal]),
       receivers: caller.receivers.filter((one) => isOfRun(one, this.#options.only)),
-      hold: () => holdOf(this.#observe(), seat.watch.context),
+      hold: () => holdOf(this.#observe(), progress.watch.context),
       halt: () => {
         const error = this.#options.judge.rejectedError()
-        return error && { error, spares: seat.runs === 0 ? this.#options.request.retry : [] }
+        return error && { error, spares: progress.runs === 0 ? this.#options.request.retry : [] }
       },
       follow(...call) {
         const follower = caller.follow(...call)
@@ -193,7 +195,7 @@ export class RoundDriver {
         const operation: typeof follower.operation = (status, record) => {
           // A resumed record still has the failure of the last part, until the new operation has replaced it.
           hasBegun ||= record.operation?.finishedAt === undefined
-          seat.ownFailure = hasBegun ? failureOfRun(record) : undefined
+          progress.ownFailure = hasBegun ? failureOfRun(record) : undefined
           follower.operation(status, record)
         }
         return { ...follower, operation }
@@ -201,25 +203,28 @@ export class RoundDriver {
     }
   }
 
-  async #run(seat: Seat, start: Start): Promise<void> {
+  async #run(progress: ClusterProgress, start: Start): Promise<void> {
     const { request, judge, caller } = this.#options
-    const { watch } = seat
+    const { watch } = progress
     // A second run is only for the proof, and must not repeat the user's decisions about single nodes.
-    const asked: MaintainRequest = seat.runs === 0 ? request : { ...request, mode: 'start', retry: [], assumeDone: [] }
-    const run = runIn(caller, start.context, requestIn(asked, judge, watch, start), (own) => this.#callerFor(seat, own))
+    const asked: MaintainRequest =
+      progress.runs === 0 ? request : { ...request, mode: 'start', retry: [], assumeDone: [] }
+    const run = runIn(caller, start.context, requestIn(asked, judge, watch, start), (own) =>
+      this.#callerFor(progress, own),
+    )
     const outcome = await run.catch((error: unknown): Outcome => {
       if (error === this.#stopping.signal.reason || error === caller.cancel.reason) return {}
       throw error
     })
-    if (typeof outcome === 'string') return seat.noteOutage(outcome)
+    if (typeof outcome === 'string') return progress.noteOutage(outcome)
     const { error, finished = 0 } = outcome
     this.#finished += finished
     this.#runs.set(watch.context, outcome)
     await Promise.race([watch.refresh(), this.#options.clock.after(MAX_REFRESH_MS, this.#stopping.signal)])
-    seat.ownFailure = undefined
+    progress.ownFailure = undefined
     // Another process or a freeze has come between the plan and the lock, and the next plan waits for that.
     if (error?.advice.waitsFor === 'WorkingRun' || error?.advice.waitsFor === 'Freeze') return
-    seat.noteRun(start.needsProof && start.choosesNodes && finished > 0)
+    progress.noteRun(start.needsProof && start.choosesNodes && finished > 0)
     this.#conclude(watch, error)
   }
 

@@ -5,7 +5,8 @@ import { RUN_DEFAULTS } from '../../api/run-defaults.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { RunError } from '../../core/maintain/maintain-request.ts'
-import { changeOf } from '../../core/maintain/record.ts'
+import { changeOf } from '../../core/maintain/record/record.ts'
+import { MAX_OUTAGE_MS } from '../../core/maintain/record/run-life.ts'
 import {
   type Decisions,
   mergeDecisions,
@@ -18,7 +19,6 @@ import type { ClusterState, RoundObserved } from '../../core/maintain/rounds/pla
 import { type Round, usesRoundStart } from '../../core/maintain/rounds/round.ts'
 import { rejectedError, type Wording } from '../../core/maintain/rounds/round-errors.ts'
 import { hasReached, isFinishedIn, laterWavesOf, type RoundMark } from '../../core/maintain/rounds/round-mark.ts'
-import { MAX_OUTAGE_MS } from '../../core/maintain/run-life.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import { RunChecks } from '../run-checks.ts'
 import { type ClusterWatch, TICK_MS } from './cluster-watch.ts'
@@ -30,7 +30,7 @@ const NOTE_WATCH_MS = 60_000
 const MAX_FAILED_CHECKS = 3
 
 /** What is kept of one cluster between two judgements. */
-interface Sitting {
+interface JudgeMemory {
   readonly checks: RunChecks
   failedChecks: number
   watchedSince: number
@@ -62,7 +62,7 @@ export class RoundJudge {
   readonly #asked: RoundRequest
   readonly #watches: readonly ClusterWatch[]
   readonly #role: Role
-  readonly #sittings = new Map<ClusterWatch, Sitting>()
+  readonly #memories = new Map<ClusterWatch, JudgeMemory>()
   /** What this process has decided. It holds here even if no cluster takes the write. */
   #own = NO_DECISIONS
 
@@ -109,7 +109,7 @@ export class RoundJudge {
 
   /** Returns the cluster's judgement, unless it is too old, or is from before the cluster was finished. */
   judgementOf(watch: ClusterWatch): Judgement | undefined {
-    const { last, checks } = this.#sittingOf(watch)
+    const { last, checks } = this.#memoryOf(watch)
     // A process that was suspended must not act on what it saw before.
     const isFresh = last !== undefined && watch.cluster.clock.now() - last.at <= MAX_ANSWER_MS + checks.timeoutMs
     return isFresh && this.#isJudged(watch) && last.isFinished === this.#isFinished(watch) ? last : undefined
@@ -119,7 +119,7 @@ export class RoundJudge {
     const judgement = this.judgementOf(watch)
     return {
       problem: judgement && (judgement.trouble ?? null),
-      isVoidAgain: this.#sittingOf(watch).isVoidAgain === true,
+      isVoidAgain: this.#memoryOf(watch).isVoidAgain === true,
     }
   }
 
@@ -145,7 +145,7 @@ export class RoundJudge {
       if (!signal.aborted && !watch.state.silence) await watch.keep(this.decisions)
     }
     const judging = async (): Promise<void> => {
-      const isDue = !this.judgementOf(watch) || clock.now() >= this.#sittingOf(watch).seenAt + TICK_MS
+      const isDue = !this.judgementOf(watch) || clock.now() >= this.#memoryOf(watch).seenAt + TICK_MS
       if (isDue && (await this.#judge(watch))) onChange()
       await clock.after(this.#isFinished(watch) && this.judgementOf(watch) ? TICK_MS : TICK_MS / 10, signal)
     }
@@ -158,7 +158,7 @@ export class RoundJudge {
   /** Tells the marks that this process no longer watches, and waits for its checks. */
   async leave(): Promise<void> {
     await Promise.all(
-      [...this.#sittings].map(async ([watch, { checks }]) => {
+      [...this.#memories].map(async ([watch, { checks }]) => {
         const isOwn = (mark: RoundMark | undefined): mark is RoundMark => mark?.watchedBy === watch.caller.identity
         if (isOwn(watch.reading?.mark) && !watch.state.silence)
           await this.#inTime(
@@ -175,13 +175,13 @@ export class RoundJudge {
   /** Gives up waiting for a cluster once it counts as silent. */
   async #inTime(watch: ClusterWatch, work: Promise<boolean>): Promise<boolean> {
     const done = new AbortController()
-    const patienceMs = MAX_ANSWER_MS + this.#sittingOf(watch).checks.timeoutMs
+    const patienceMs = MAX_ANSWER_MS + this.#memoryOf(watch).checks.timeoutMs
     const late = watch.cluster.clock.after(patienceMs, done.signal).then(() => false)
     return await Promise.race([work, late]).finally(() => done.abort())
   }
 
-  #sittingOf(watch: ClusterWatch): Sitting {
-    return this.#sittings.getOrInsertComputed(watch, () => {
+  #memoryOf(watch: ClusterWatch): JudgeMemory {
+    return this.#memories.getOrInsertComputed(watch, () => {
       const { request } = this.#asked
       const now = watch.cluster.clock.now()
       const checks = new RunChecks({ caller: watch.caller, request }, request.options)
@@ -200,11 +200,11 @@ export class RoundJudge {
     return isFinishedIn(reading?.mark, this.round) && reading?.live === undefined
   }
 
-  async #check(sitting: Sitting): Promise<ClusterObserved['check']> {
-    if (this.#role === 'Looks' && sitting.checks.all.length > 0) return undefined
-    const failing = await sitting.checks.failingNow()
-    sitting.failedChecks = failing.some(({ role }) => role === 'Service') ? sitting.failedChecks + 1 : 0
-    return failing[0] ? { message: failing[0].message, hasLasted: sitting.failedChecks >= MAX_FAILED_CHECKS } : null
+  async #check(memory: JudgeMemory): Promise<ClusterObserved['check']> {
+    if (this.#role === 'Looks' && memory.checks.all.length > 0) return undefined
+    const failing = await memory.checks.failingNow()
+    memory.failedChecks = failing.some(({ role }) => role === 'Service') ? memory.failedChecks + 1 : 0
+    return failing[0] ? { message: failing[0].message, hasLasted: memory.failedChecks >= MAX_FAILED_CHECKS } : null
   }
 
   #wavesAround({ context }: ClusterWatch): Pick<ClusterObserved, 'requireProof' | 'laterWaves'> {
@@ -216,17 +216,17 @@ export class RoundJudge {
   }
 
   /** After a pause of this process, the watches may not have caught up yet. */
-  #noteGap(watch: ClusterWatch, sitting: Sitting): void {
+  #noteGap(watch: ClusterWatch, memory: JudgeMemory): void {
     const now = watch.cluster.clock.now()
-    if (now - sitting.seenAt > 2 * MAX_ANSWER_MS + sitting.checks.timeoutMs) {
+    if (now - memory.seenAt > 2 * MAX_ANSWER_MS + memory.checks.timeoutMs) {
       watch.objects.relist()
-      sitting.watchedSince = now
+      memory.watchedSince = now
     }
-    sitting.seenAt = now
+    memory.seenAt = now
   }
 
   /** Returns what there is to judge, or undefined while something of that is not known. */
-  async #gather(watch: ClusterWatch, sitting: Sitting): Promise<Omit<ClusterObserved, 'mark'> | undefined> {
+  async #gather(watch: ClusterWatch, memory: JudgeMemory): Promise<Omit<ClusterObserved, 'mark'> | undefined> {
     const { objects, cluster } = watch
     const isFinished = this.#isFinished(watch)
     const isKnown = (): boolean =>
@@ -235,7 +235,7 @@ export class RoundJudge {
       !!objects.nodes &&
       (!isFinished || !!objects.pods)
     if (!isKnown()) return undefined
-    const check = isFinished ? await this.#check(sitting) : undefined
+    const check = isFinished ? await this.#check(memory) : undefined
     const { options } = this.#asked.request
     if (!isKnown()) return undefined
     return {
@@ -248,26 +248,26 @@ export class RoundJudge {
       isWorking: watch.reading?.live !== undefined,
       rejections: this.decisions.rejections,
       nodeTimeoutMs: parseDuration(options.nodeTimeout ?? RUN_DEFAULTS.nodeTimeout) ?? 0,
-      watchedSince: sitting.watchedSince,
+      watchedSince: memory.watchedSince,
       now: cluster.clock.now(),
     }
   }
 
   /** Returns true once the cluster has a judgement, and that is stored. */
   async #judge(watch: ClusterWatch): Promise<boolean> {
-    const sitting = this.#sittingOf(watch)
-    this.#noteGap(watch, sitting)
-    const observed = await this.#gather(watch, sitting).catch((error: unknown) => {
+    const memory = this.#memoryOf(watch)
+    this.#noteGap(watch, memory)
+    const observed = await this.#gather(watch, memory).catch((error: unknown) => {
       if (!watch.caller.cancel.aborted) throw error
     })
     const mark = watch.reading?.mark
-    const judgement = observed && mark && (await this.#store(watch, sitting, { ...observed, mark }))
-    sitting.last = judgement ? { ...judgement, isFinished: observed.pods !== undefined, at: observed.now } : undefined
-    sitting.isVoidAgain ||= (sitting.last?.mark.voids ?? 0) > Math.max(1, mark?.voids ?? 0)
-    return sitting.last !== undefined
+    const judgement = observed && mark && (await this.#store(watch, memory, { ...observed, mark }))
+    memory.last = judgement ? { ...judgement, isFinished: observed.pods !== undefined, at: observed.now } : undefined
+    memory.isVoidAgain ||= (memory.last?.mark.voids ?? 0) > Math.max(1, mark?.voids ?? 0)
+    return memory.last !== undefined
   }
 
-  async #store(watch: ClusterWatch, sitting: Sitting, observed: ClusterObserved): Promise<Judgement | undefined> {
+  async #store(watch: ClusterWatch, memory: JudgeMemory, observed: ClusterObserved): Promise<Judgement | undefined> {
     const judgement = judgeCluster(observed)
     const time = formatTimestamp(observed.now)
     // The mark keeps the evidence of a rejection, in case no cluster takes the rejection itself.
@@ -280,9 +280,9 @@ export class RoundJudge {
       watch.reading &&= { ...watch.reading, mark: judgement.mark }
       return judgement
     }
-    const notes = observed.pods !== undefined && observed.now >= sitting.notedAt + NOTE_WATCH_MS
+    const notes = observed.pods !== undefined && observed.now >= memory.notedAt + NOTE_WATCH_MS
     if (!notes && sameStatus(judgement.mark, observed.mark)) return judgement
-    if (notes) sitting.notedAt = observed.now
+    if (notes) memory.notedAt = observed.now
     const mark = { ...judgement.mark, ...(notes && { watchedUntil: time, watchedBy: watch.caller.identity }) }
     // If somebody else has written the mark meanwhile, the next judgement starts from that.
     await watch.update((stored) => (sameStatus(stored.mark, observed.mark) ? { mark } : undefined))

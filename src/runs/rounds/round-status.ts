@@ -7,16 +7,16 @@ import { describeOutcomes, hasGoneWrong, type NodeAccount, namesOf } from '../..
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { someOf } from '../../base/some-of.ts'
-import { isKeptCordoned, leftNodes } from '../../core/maintain/account.ts'
+import { isSameCommand } from '../../core/maintain/command/command-digest.ts'
+import { isKeptCordoned, leftNodes } from '../../core/maintain/end/account.ts'
+import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
 import {
   describeControlNodes,
   type NodeStanding,
   ownSelectors,
   standingsOf,
-} from '../../core/maintain/change-standing.ts'
-import { isSameCommand } from '../../core/maintain/command-digest.ts'
-import type { MaintainRequest } from '../../core/maintain/maintain-request.ts'
-import { changeOf } from '../../core/maintain/record.ts'
+} from '../../core/maintain/receipts/change-standing.ts'
+import { changeOf } from '../../core/maintain/record/record.ts'
 import { approvalOf } from '../../core/maintain/rounds/decisions.ts'
 import { bakedAt } from '../../core/maintain/rounds/plan-round.ts'
 import type { Round, Wave } from '../../core/maintain/rounds/round.ts'
@@ -27,15 +27,15 @@ import { readChange } from '../history-store.ts'
 import type { ClusterWatch, Reading } from './cluster-watch.ts'
 import type { ClusterRow } from './round-caller.ts'
 import type { RoundJudge } from './round-judge.ts'
-import { inAll, type Venue } from './venue.ts'
+import { inAll, type RoundSession } from './round-session.ts'
 
 /** What the nodes of a cluster say about the change. */
-interface Sighting extends Pick<ClusterRow, 'nodes' | 'controlNodes' | 'cordoned' | 'down'> {
+interface NodeStandings extends Pick<ClusterRow, 'nodes' | 'controlNodes' | 'cordoned' | 'down'> {
   /** The nodes that its unfinished run has left, if it has one. */
   readonly left: readonly NodeAccount[] | undefined
 }
 
-async function sight({ cluster, reading }: ClusterWatch, request: MaintainRequest): Promise<Sighting> {
+async function readStandings({ cluster, reading }: ClusterWatch, request: MaintainRequest): Promise<NodeStandings> {
   const isWorking = (): boolean => reading?.live !== undefined
   const { nodes: all, now, record, account } = await readChange(cluster, changeOf(request.options), isWorking)
   const olderThanMs = parseDuration(request.options.olderThan)
@@ -112,7 +112,7 @@ function ofJudgement(
 function ofThrough(
   state: ClusterRow['state'],
   left: readonly NodeAccount[],
-  { nodes }: Sighting,
+  { nodes }: NodeStandings,
   judge: RoundJudge,
 ): Pick<ClusterRow, 'state' | 'isThrough'> {
   if (state !== 'Baking' && state !== 'Finished') return { state }
@@ -129,7 +129,7 @@ function approvalIn(watch: ClusterWatch, wave: Wave, { round, decisions }: Round
 
 function rowOf(
   watch: ClusterWatch,
-  sighting: Sighting | string,
+  standings: NodeStandings | string,
   wave: Wave,
   judge: RoundJudge,
 ): Omit<ClusterRow, 'wave'> {
@@ -139,45 +139,46 @@ function rowOf(
     state: { now },
   } = watch
   const { round } = judge
-  if (typeof sighting === 'string' || reading === undefined)
-    return { ...UNSEEN, context, state: 'Unreachable', why: String(sighting), left: [] }
+  if (typeof standings === 'string' || reading === undefined)
+    return { ...UNSEEN, context, state: 'Unreachable', why: String(standings), left: [] }
   const mark = hasReached(reading.mark, round) ? reading.mark : undefined
   const judged = ofJudgement(watch, judge, stateOf(reading, wave, round, now))
   // A process that was killed has not told the mark which nodes it has left.
-  const left = (mark && !mark.isFinished && sighting.left) || mark?.left || []
+  const left = (mark && !mark.isFinished && standings.left) || mark?.left || []
   return omitUndefined<Omit<ClusterRow, 'wave'>>({
     context,
     ...judged,
-    ...ofThrough(judged.state, left, sighting, judge),
+    ...ofThrough(judged.state, left, standings, judge),
     ...(mark && ofMark(mark, wave, judged.state, now)),
-    nodes: reading.mark?.ended ? sighting.nodes : withOutdated(sighting.nodes, round),
-    controlNodes: sighting.controlNodes,
-    cordoned: sighting.cordoned,
-    down: sighting.down,
+    nodes: reading.mark?.ended ? standings.nodes : withOutdated(standings.nodes, round),
+    controlNodes: standings.controlNodes,
+    cordoned: standings.cordoned,
+    down: standings.down,
     freeze: reading.freeze,
     approval: approvalIn(watch, wave, judge),
     left: judged.state === 'Working' ? [] : left,
   })
 }
 
-const UNSEEN: Sighting = { nodes: [], controlNodes: [], cordoned: [], down: [], left: undefined }
+const UNSEEN: NodeStandings = { nodes: [], controlNodes: [], cordoned: [], down: [], left: undefined }
 
 /** Returns the table from the clusters' last readings, and gives up on a cluster whose nodes do not arrive in time. */
-export async function readRows(venue: Venue, judge: RoundJudge): Promise<ClusterRow[]> {
-  const { request, waves } = venue.asked
-  const sightings = new Map<ClusterWatch, Sighting | string>()
-  await inAll(venue, async (watch) => {
-    const sighting = watch.state.silence?.message ?? (await sight(watch, request).catch(ifKubeError((why) => why)))
-    if (!venue.caller.cancel.aborted) sightings.set(watch, sighting)
+export async function readRows(session: RoundSession, judge: RoundJudge): Promise<ClusterRow[]> {
+  const { request, waves } = session.asked
+  const byCluster = new Map<ClusterWatch, NodeStandings | string>()
+  await inAll(session, async (watch) => {
+    const standings =
+      watch.state.silence?.message ?? (await readStandings(watch, request).catch(ifKubeError((why) => why)))
+    if (!session.caller.cancel.aborted) byCluster.set(watch, standings)
   })
   // An interrupted process waits for no list, and still knows how far each cluster is.
-  const missing = venue.caller.cancel.aborted ? UNSEEN : 'a request is taking too long'
+  const missing = session.caller.cancel.aborted ? UNSEEN : 'a request is taking too long'
   return waves.flatMap((wave, index) =>
-    venue.watches
+    session.watches
       .filter(({ context }) => wave.contexts.includes(context))
       .map((watch) => ({
         wave: index + 1,
-        ...rowOf(watch, sightings.get(watch) ?? missing, wave, judge),
+        ...rowOf(watch, byCluster.get(watch) ?? missing, wave, judge),
       })),
   )
 }

@@ -10,7 +10,7 @@ import { stringify } from 'yaml'
 import { CONFIG_MAPS, EVENTS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
-import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
+import { RUN_OBJECT } from '../../../src/core/maintain/record/record.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import {
   expectEnd,

@@ -1,7 +1,7 @@
 /** Runs the engine of `kobe node maintain` or `retire` in a generated cluster. Functions stand in for the commands and the scaling group. */
 
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { isSuspectOfRun } from '../../../src/core/maintain/node-changes.ts'
+import { isSuspectOfRun } from '../../../src/core/maintain/turns/node-changes.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { renderNode } from '../../../src/embedded-kubernetes/simulation/node-spec.ts'
 import { type RunWorld, runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'

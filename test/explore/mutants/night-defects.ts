@@ -5,7 +5,7 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a run that its window ends says that it has succeeded',
     breaks: 'Truth',
-    file: 'src/core/maintain/ending.ts',
+    file: 'src/core/maintain/end/ending.ts',
     find: "endsWithWindow ? 'WindowEnded'",
     replace: "endsWithWindow ? 'Done'",
     worlds: ['6'],
@@ -13,7 +13,7 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a stuck run does not name the nodes that have become due',
     breaks: 'NoSilence',
-    file: 'src/core/maintain/account.ts',
+    file: 'src/core/maintain/end/account.ts',
     find: 'dueNow(record, observed).filter((name) => !named.has(name))',
     replace: '[]',
     worlds: ['14'],
@@ -29,7 +29,7 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a success counts for ever',
     breaks: 'Progress',
-    file: 'src/core/maintain/receipts.ts',
+    file: 'src/core/maintain/receipts/receipts.ts',
     find: 'olderThan === undefined ? 0 :',
     replace: 'true ? 0 :',
     worlds: ['6'],
@@ -37,7 +37,7 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a night that its window ends pages somebody',
     breaks: 'NoFalseAlarm',
-    file: 'src/core/maintain/ending.ts',
+    file: 'src/core/maintain/end/ending.ts',
     find: '!hasProgress && !onlyWaits',
     replace: 'true',
     worlds: ['6'],

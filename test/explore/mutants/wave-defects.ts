@@ -57,7 +57,7 @@ export const WAVE_DEFECTS: readonly (PlantedDefect & { readonly nights?: number 
   {
     name: 'a node that has had the change is never due again',
     breaks: 'NoStarving',
-    file: 'src/core/maintain/receipts.ts',
+    file: 'src/core/maintain/receipts/receipts.ts',
     find: 'const since = olderThan === undefined ? 0 :',
     replace: 'const since = true ? 0 :',
     worlds: ['27'],

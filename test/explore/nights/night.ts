@@ -1,6 +1,6 @@
 /** What has really happened in one night, beside what each channel has said. */
 
-import type { HistoryEntry } from '../../../src/core/maintain/history.ts'
+import type { HistoryEntry } from '../../../src/core/maintain/receipts/history.ts'
 import type { Stored } from '../clusters/api-server.ts'
 import type { Fault } from './month.ts'
 

@@ -1,6 +1,6 @@
 /** The node operations whose actions are kept as golden logs, so that a change of their order shows as a diff. */
 
-import type { RunOptions } from '../../../src/core/maintain/record.ts'
+import type { RunOptions } from '../../../src/core/maintain/record/record.ts'
 import { runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
 import type { Cell } from '../../support/safeguards/cell.ts'
 import { daemonSet, deployment, type Hazard, widened } from '../../support/safeguards/hazard.ts'

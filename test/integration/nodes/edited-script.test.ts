@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { standingsOf } from '../../../src/core/maintain/change-standing.ts'
+import { standingsOf } from '../../../src/core/maintain/receipts/change-standing.ts'
 import { inNights } from '../../support/harness/nights-world.ts'
 import { inFleet, runRound, type VirtualRound, waveOf } from '../../support/harness/virtual-round.ts'
 import { abortVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'

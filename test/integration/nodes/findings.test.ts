@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
+import { RUN_OBJECT } from '../../../src/core/maintain/record/record.ts'
 import { releaseNodes } from '../../../src/runs/node-marks.ts'
 import { readRun } from '../../../src/runs/run-store.ts'
 import type { MessyWorld } from '../../explore/clusters/run-scenario.ts'

@@ -4,10 +4,10 @@ import { expect, test } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
-import { accountOf, leftNodes } from '../../../src/core/maintain/account.ts'
-import { lastTurnOf } from '../../../src/core/maintain/last-turn.ts'
-import { type CommandOutcome, RUN_OBJECT, type RunOptions } from '../../../src/core/maintain/record.ts'
-import type { RunRequest } from '../../../src/core/maintain/requests.ts'
+import { accountOf, leftNodes } from '../../../src/core/maintain/end/account.ts'
+import { lastTurnOf } from '../../../src/core/maintain/receipts/last-turn.ts'
+import type { Intervention } from '../../../src/core/maintain/record/interventions.ts'
+import { type CommandOutcome, RUN_OBJECT, type RunOptions } from '../../../src/core/maintain/record/record.ts'
 import { updateLease } from '../../../src/runs/run-lock.ts'
 import { readRun } from '../../../src/runs/run-store.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
@@ -177,7 +177,7 @@ test('a suspect node remembers that, and has a Warning, also after a resume that
 
 test('a freeze counts against no timeout', () =>
   inCluster(FIVE, async ({ run, cell }) => {
-    const freeze = (freezes: RunRequest[]) =>
+    const freeze = (freezes: Intervention[]) =>
       updateLease(cell.api.client(), (holder) => ({ holder, requests: { freezes } }))
     const phases = new Set<string>()
     const writes: Promise<void>[] = []

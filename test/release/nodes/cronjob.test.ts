@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { ensureImage, KOBE_IMAGE } from '../../../scripts/image/checkout-image.ts'
-import { lastTurnOf } from '../../../src/core/maintain/last-turn.ts'
+import { lastTurnOf } from '../../../src/core/maintain/receipts/last-turn.ts'
 import { leftoversIn } from '../../support/harness/maintain-world.ts'
 import { machineAddress } from '../../support/harness/real-cluster.ts'
 import {

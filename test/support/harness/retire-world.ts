@@ -2,7 +2,7 @@
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
-import type { CommandOutcome, RunOptions } from '../../../src/core/maintain/record.ts'
+import type { CommandOutcome, RunOptions } from '../../../src/core/maintain/record/record.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { type NodeSpec, renderNode } from '../../../src/embedded-kubernetes/simulation/node-spec.ts'
 import { isReady, podsOfApp, type Stored } from '../../explore/clusters/api-server.ts'

@@ -3,7 +3,7 @@
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../src/base/omit-undefined.ts'
-import type { RunOptions } from '../../../src/core/maintain/record.ts'
+import type { RunOptions } from '../../../src/core/maintain/record/record.ts'
 import type { RolloutPlan } from '../../../src/core/nodes/state/cluster-insight.ts'
 import { applyMergePatch } from '../../../src/embedded-kubernetes/control-plane/patch/merge-patch.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'

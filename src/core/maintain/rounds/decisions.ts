@@ -3,7 +3,7 @@
  * cluster may miss a write, so the lists of all clusters are merged, and a lifted rejection stays as an entry that says so.
  */
 
-import { isSameCommand } from '../command-digest.ts'
+import { isSameCommand } from '../command/command-digest.ts'
 import type { Gate } from './gate.ts'
 import { type ClusterName, isSameCluster, type Round } from './round.ts'
 

@@ -17,10 +17,10 @@ import { someOf } from '../../../base/some-of.ts'
 import { isLeaving } from '../../nodes/state/in-service.ts'
 import { named } from '../../nodes/state/problem.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
-import { isSuspectOfRun } from '../node-changes.ts'
-import type { RunRecord } from '../record.ts'
-import { nodesInProgress } from '../resume.ts'
-import { MAX_OUTAGE_MS } from '../run-life.ts'
+import type { RunRecord } from '../record/record.ts'
+import { MAX_OUTAGE_MS } from '../record/run-life.ts'
+import { nodesInProgress } from '../start/resume.ts'
+import { isSuspectOfRun } from '../turns/node-changes.ts'
 import { type ChangedNode, changedNodes, lostInTurn, overwrittenNodes } from './changed-nodes.ts'
 import type { Finding, Rejection } from './decisions.ts'
 import { failingPods } from './failing-workloads.ts'
@@ -107,12 +107,12 @@ function factsOf(observed: ClusterObserved) {
 
 type Facts = ReturnType<typeof factsOf>
 
-type Found = Omit<StoredTrouble, 'since' | 'hasLasted' | 'changed'> & {
+type FoundTrouble = Omit<StoredTrouble, 'since' | 'hasLasted' | 'changed'> & {
   readonly since?: number
   readonly hasLasted?: boolean
 }
 
-function ofNodes({ down, mark, now }: Facts): Found | undefined {
+function ofNodes({ down, mark, now }: Facts): FoundTrouble | undefined {
   if (down.length === 0) return undefined
   const nodes = down.slice(0, MAX_NAMED).map(({ name, uid, downSince = now }) => {
     const stored = mark.trouble?.nodes.find((one) => one.uid === uid)?.downSince
@@ -123,7 +123,7 @@ function ofNodes({ down, mark, now }: Facts): Found | undefined {
   return { kind: 'Nodes', message: `${named(down)} went down after the change`, nodes, workloads: [], since, hasLasted }
 }
 
-function ofPods({ pods = [], mark, changed, released, now }: Facts): Found | undefined {
+function ofPods({ pods = [], mark, changed, released, now }: Facts): FoundTrouble | undefined {
   const excused = released.flatMap(({ time, workloads }) => (time >= (mark.roundStart ?? '') ? workloads : []))
   const { steady = [], trouble: { workloads: troubled = [] } = {} } = mark
   // The pods of a node that is down say nothing more than the node does.
@@ -152,8 +152,8 @@ function troubleOf(facts: Facts): StoredTrouble | undefined {
     all,
     now,
   } = facts
-  const ofCheck = check ? ({ kind: 'Check', ...check, nodes: [], workloads: [] } satisfies Found) : undefined
-  const found: Found | undefined = ofNodes(facts) ?? ofPods(facts) ?? ofCheck
+  const ofCheck = check ? ({ kind: 'Check', ...check, nodes: [], workloads: [] } satisfies FoundTrouble) : undefined
+  const found: FoundTrouble | undefined = ofNodes(facts) ?? ofPods(facts) ?? ofCheck
   const isUnseen = { Nodes: false, Pods: pods === undefined, Check: check === undefined }
   if (found === undefined) return stored && isUnseen[stored.kind] ? stored : undefined
   return omitUndefined<StoredTrouble>({

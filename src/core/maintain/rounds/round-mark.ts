@@ -9,10 +9,10 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { reasonOf } from '../../nodes/state/operation.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
-import { type Account, leftNodes } from '../account.ts'
-import { isSameCommand } from '../command-digest.ts'
-import { setAsideNodes } from '../failures.ts'
-import { isFinished, isProven, type RunRecord } from '../record.ts'
+import { isSameCommand } from '../command/command-digest.ts'
+import { type Account, leftNodes } from '../end/account.ts'
+import { isFinished, isProven, type RunRecord } from '../record/record.ts'
+import { setAsideNodes } from '../turns/failures.ts'
 import { MAX_STEADY } from './failing-workloads.ts'
 import type { Round, Wave } from './round.ts'
 
@@ -201,7 +201,7 @@ export function markOfRound(
   })
 }
 
-/** The failures of an operation that say nothing against the change, if the nodes that are left are all blocked or set aside. */
+/** An operation that fails for one of these reasons has only left blocked or set-aside nodes, so its cluster may still count as finished. */
 const HARMLESS: readonly unknown[] = [
   NodeReason.SetAside,
   NodeReason.DrainFailed,

@@ -4,7 +4,7 @@ import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import { fnv1a64 } from '../../../base/fnv.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { parseJson } from '../../../base/parse-json.ts'
-import { isAhead } from '../stored-times.ts'
+import { isAhead } from '../record/stored-times.ts'
 import type { Approval, Decisions, Rejection } from './decisions.ts'
 import type { RoundMark } from './round-mark.ts'
 

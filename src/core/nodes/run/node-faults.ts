@@ -24,7 +24,7 @@ import { suspectFallenNodes } from './blame.ts'
 import { PATIENCE_MS, storeSuspicion, unique } from './suspicion.ts'
 
 /** The outcome or the freeze that the operation is about to store, if any. */
-export type Ending = Pick<Outcome, 'reason' | 'message'> | undefined
+export type FailureCause = Pick<Outcome, 'reason' | 'message'> | undefined
 
 interface Fault {
   readonly nodes: readonly { readonly name: string }[]
@@ -33,20 +33,20 @@ interface Fault {
 
 export const isBatchOverdue = (facts: RunFacts): boolean => facts.batch !== undefined && facts.now >= deadlineOf(facts)
 
-function failedChecks(facts: RunFacts, ending: Ending): Fault | undefined {
+function failedChecks(facts: RunFacts, ending: FailureCause): Fault | undefined {
   if (ending?.reason !== NodeReason.NodeCheckFailing) return undefined
   const nodes = returnedNodes(facts).filter((one) => openNodeChecks(facts, one).some(({ result }) => isFailing(result)))
   return { nodes, causes: [ending.message] }
 }
 
-function closed(facts: RunFacts, ending: Ending): Fault | undefined {
+function closed(facts: RunFacts, ending: FailureCause): Fault | undefined {
   const givesUp = ending?.reason === NodeReason.NodeTakesNoPods || ending?.reason === NodeReason.NodeLacksResources
   const problem = givesUp || isBatchOverdue(facts) ? closedProblem(facts) : undefined
   return problem && { nodes: closedNodes(facts), causes: [problem.message] }
 }
 
 /** CloudStack's callers expect every node of a failed operation to be uncordoned, so there the node only stays out of the load balancers. */
-function failedDaemons(facts: RunFacts, ending: Ending): Fault | undefined {
+function failedDaemons(facts: RunFacts, ending: FailureCause): Fault | undefined {
   if (isThroughCloudStack(facts.observed.operation)) return undefined
   const givesUp = ending?.reason === NodeReason.DaemonSetsNotReady || ending?.reason === NodeReason.NoReplacement
   const isOverdue = (node: string): boolean =>
@@ -58,12 +58,12 @@ function failedDaemons(facts: RunFacts, ending: Ending): Fault | undefined {
   return problem && { nodes, causes: [...describeIfClosed(facts, names), problem.message] }
 }
 
-function wentDown(facts: RunFacts, ending: Ending): Fault | undefined {
+function wentDown(facts: RunFacts, ending: FailureCause): Fault | undefined {
   const nodes = suspectFallenNodes(facts, (lateOutage(facts.observed) ?? ending)?.reason)
   return nodes.length === 0 ? undefined : { nodes, causes: [describeFall(nodes).message] }
 }
 
-export function suspectForOwnFault(facts: RunFacts, ending: Ending): Step | undefined {
+export function suspectForOwnFault(facts: RunFacts, ending: FailureCause): Step | undefined {
   const faults = [wentDown, failedChecks, closed, failedDaemons].flatMap((find) => find(facts, ending) ?? [])
   if (faults.length === 0) return undefined
   return storeSuspicion(facts, {

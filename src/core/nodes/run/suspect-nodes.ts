@@ -46,7 +46,7 @@ import { cordonAsSuspect, forgetUncordoned, suspectNode } from '../state/suspect
 import { closeSpares } from './beside-autoscalers.ts'
 import { reopenChosenNodes } from './chosen-nodes.ts'
 import { failuresWith, longestRun, withCulprit } from './culprit.ts'
-import { type Ending, isBatchOverdue, suspectForOwnFault } from './node-faults.ts'
+import { type FailureCause, isBatchOverdue, suspectForOwnFault } from './node-faults.ts'
 import { withoutRefused } from './refused-writes.ts'
 import {
   fitsOutside,
@@ -110,15 +110,15 @@ const TIMEOUTS: ReadonlySet<string | undefined> = new Set([
 const endingOf = (lock: OperationLock | undefined) => lock?.outcome ?? lock?.freeze
 
 /** Returns the outcome or the freeze that the step is about to store. */
-const outcomeOf = ({ actions = [] }: Step): Ending =>
+const outcomeOf = ({ actions = [] }: Step): FailureCause =>
   actions.flatMap((action) => (action.kind === 'SetCluster' && endingOf(action.status.operation)) || [])[0]
 
-function raiseSuspicion(facts: RunFacts, ending: Ending): Step | undefined {
+function raiseSuspicion(facts: RunFacts, ending: FailureCause): Step | undefined {
   if ((endingOf(facts.lock) ?? facts.lock.scale?.removingSince) !== undefined) return undefined
   return suspectForOwnFault(facts, ending) ?? suspectForPods(facts, ending) ?? suspectForService(facts)
 }
 
-function overduePods(facts: RunFacts, ending: Ending): readonly TrimmedPod[] {
+function overduePods(facts: RunFacts, ending: FailureCause): readonly TrimmedPod[] {
   const { lock, now } = facts
   const { unready, failing } = unreadyOnTargets(facts)
   // A pod that is unready but not failing counts only if it has had its node for half of `nodeTimeout`. A pod that
@@ -130,7 +130,7 @@ function overduePods(facts: RunFacts, ending: Ending): readonly TrimmedPod[] {
   return isUrgent && now >= momentOf(lock.failingSince, now) + PATIENCE_MS ? failing : []
 }
 
-function suspectForPods(facts: RunFacts, ending: Ending): Step | undefined {
+function suspectForPods(facts: RunFacts, ending: FailureCause): Step | undefined {
   const pods = overduePods(facts, ending)
   if (pods.length === 0) return undefined
   const mayNeedDrainedPods =

@@ -2,7 +2,7 @@
 
 import { plural } from '../../../../base/plural.ts'
 import { checkWorkers } from '../../../../controllers/cluster/check-cluster.ts'
-import { NODE_GROUPS } from '../../../../core/maintain/run-objects.ts'
+import { NODE_GROUPS } from '../../../../core/maintain/record/run-objects.ts'
 import { acceptFindings, type ClusterCheck } from '../../../../core/nodes/preview/cluster-check.ts'
 import type { RolloutRequest } from '../../../../core/nodes/state/cluster-insight.ts'
 import type { CommandContext } from '../../../define-command.ts'

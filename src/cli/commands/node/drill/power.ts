@@ -3,7 +3,7 @@
 import { findCondition } from '../../../../api/builtin/common.ts'
 import { NODES } from '../../../../api/builtin/node.ts'
 import { NODE_API, POWER_VERBS, type Power } from '../../../../api/node-api.ts'
-import { currentBootId } from '../../../../core/maintain/node-changes.ts'
+import { currentBootId } from '../../../../core/maintain/turns/node-changes.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import { getIfPresent } from '../../../../kube/get-if-present.ts'

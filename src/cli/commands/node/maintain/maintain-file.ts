@@ -22,7 +22,7 @@ function inputOf({ input, waves }: ChangeFile, flags: CommandInput): CommandInpu
   const { kubeconfig, context, change, yes, retryChanged, ...others } = input.options
   const kept = omitUndefined<CommandInput['options']>({ kubeconfig, context, change, yes })
   if (flags.options.abort) return { ...flags, options: { ...kept, ...flags.options } }
-  // In a round, `--retry-changed` acts as a changed command does, and no single run has to know of it.
+  // With waves, `--retry-changed` gives the round's command a new digest, so the runs of the clusters do not get that option.
   return { ...input, options: { ...kept, ...others, ...(retryChanged && !waves && { retryChanged }) } }
 }
 

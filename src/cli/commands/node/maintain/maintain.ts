@@ -62,7 +62,7 @@ export async function connect(
     : cluster.context
   const files = { ofRun: choice.files, ofCaller: defaultKubeconfigs(context) }
   const commandCluster = new CommandCluster({ ...cluster, context: name }, files, processEnv())
-  const terminal = { context, request, cluster, commandCluster, ending: new AbortController() }
+  const terminal = { context, request, cluster, commandCluster, kill: new AbortController() }
   const caller = { ...callerAt(terminal), receivers }
   return {
     terminal,
@@ -119,7 +119,7 @@ function callerAt(terminal: Terminal): Omit<Caller, 'receivers'> {
     host: hostname(),
     handsOver: context.env.handsOver,
     cancel: context.signal,
-    kill: terminal.ending.signal,
+    kill: terminal.kill.signal,
     editedScript: request.scripts?.edited,
     until: () => parseUntil(request.given.until, clock.fromLocal(request.givenAt)),
     surroundings: () => readSurroundings(context.env, cluster.server),

@@ -6,9 +6,14 @@ import { spawn } from 'cross-spawn'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { plural } from '../../../../base/plural.ts'
 import { processEnv } from '../../../../config.ts'
-import type { CommandOutcome } from '../../../../core/maintain/record.ts'
+import {
+  type CommandValues,
+  valuesProblem,
+  variablesOf,
+  withValues,
+} from '../../../../core/maintain/command/targets.ts'
+import type { CommandOutcome } from '../../../../core/maintain/record/record.ts'
 import { ROUND_START } from '../../../../core/maintain/rounds/round.ts'
-import { type CommandValues, valuesProblem, variablesOf, withValues } from '../../../../core/maintain/targets.ts'
 import { truncate } from '../../../../core/nodes/state/step-view.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import { shownPath } from '../../../../net/shown-path.ts'

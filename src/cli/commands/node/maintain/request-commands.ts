@@ -1,9 +1,9 @@
 /** Reads the user's commands in a command line: `--only-if` and the checks, which are split into words, and the placeholders. */
 
 import { splitWords, wordsAsTyped } from '../../../../base/split-words.ts'
-import { type RunCheck, withNames } from '../../../../core/maintain/checks.ts'
-import type { RunOptions } from '../../../../core/maintain/record.ts'
-import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
+import { type RunCheck, withNames } from '../../../../core/maintain/command/checks.ts'
+import { hasPlaceholder } from '../../../../core/maintain/command/targets.ts'
+import type { RunOptions } from '../../../../core/maintain/record/record.ts'
 import { type CommandInput, listOption, stringOption } from '../../../define-command.ts'
 import { usageError } from '../../../user-error.ts'
 

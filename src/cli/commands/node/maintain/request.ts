@@ -3,9 +3,9 @@
 import { basename } from 'node:path'
 import { DNS_LABEL } from '../../../../api/field.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
+import { hasPlaceholder } from '../../../../core/maintain/command/targets.ts'
 import type { MaintainRequest } from '../../../../core/maintain/maintain-request.ts'
-import type { RunOptions } from '../../../../core/maintain/record.ts'
-import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
+import type { RunOptions } from '../../../../core/maintain/record/record.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import {
   type CommandInput,

@@ -6,7 +6,7 @@ import { basename, resolve } from 'node:path'
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
 import { codeOf } from '../../../../base/error-code.ts'
 import { decodeText } from '../../../../base/text-encoding.ts'
-import type { Scripts } from '../../../../core/maintain/command-digest.ts'
+import type { Scripts } from '../../../../core/maintain/command/command-digest.ts'
 import { readBoundedFile } from '../../../../net/bounded-read.ts'
 import { findProgram } from '../../../processes/find-program.ts'
 

@@ -2,7 +2,7 @@
 
 import type { NodeOperation } from '../../../../api/v1alpha1/node-operation.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
-import type { RunRecord } from '../../../../core/maintain/record.ts'
+import type { RunRecord } from '../../../../core/maintain/record/record.ts'
 import { operationView } from '../../../../http/operations/operation-view.ts'
 import type { Caller } from '../../../../runs/caller.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
@@ -16,7 +16,7 @@ import type { Terminal } from './terminal.ts'
  */
 const DUPLICATE_MS = 200
 
-function listenForSignals({ context, ending, cluster: { clock } }: Terminal): () => void {
+function listenForSignals({ context, kill, cluster: { clock } }: Terminal): () => void {
   let firstAt: number | undefined
   const onSignal = (signal: EndingSignal): void => {
     const isFirst = firstAt === undefined
@@ -24,7 +24,7 @@ function listenForSignals({ context, ending, cluster: { clock } }: Terminal): ()
     // SIGTERM or a second Ctrl-C kills the commands. A repeated SIGHUP does not, because a closing terminal sends several.
     if (signal === 'SIGTERM' || (signal === 'SIGINT' && clock.monotonic() - firstAt > DUPLICATE_MS)) {
       context.output.note('kobe: ending the commands in progress')
-      ending.abort(new Interrupt(signal))
+      kill.abort(new Interrupt(signal))
     } else if (isFirst)
       context.output.note('kobe: finishing the nodes in progress; press Ctrl-C again to end their commands')
   }

@@ -5,10 +5,10 @@ import { accountOfLeftOut, describeCauses } from '../../../../api/node-outcomes.
 import { plural } from '../../../../base/plural.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
 import { someOf } from '../../../../base/some-of.ts'
-import { describeScripts } from '../../../../core/maintain/command-digest.ts'
-import { blockedNodes, plannedNodes } from '../../../../core/maintain/next-night.ts'
+import { describeScripts } from '../../../../core/maintain/command/command-digest.ts'
 import { describeRejection } from '../../../../core/maintain/rounds/decisions.ts'
 import { asSnapshot, type Round, usesRoundStart, type Wave } from '../../../../core/maintain/rounds/round.ts'
+import { blockedNodes, plannedNodes } from '../../../../core/maintain/start/next-night.ts'
 import type {
   ClusterPlan,
   ClusterRow,

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises'
 import { hostname, networkInterfaces } from 'node:os'
 import { unbracketed } from '../../../../base/unbracketed.ts'
 import type { Environment } from '../../../../config.ts'
-import type { Surroundings } from '../../../../core/maintain/targets.ts'
+import type { Surroundings } from '../../../../core/maintain/command/targets.ts'
 
 export async function readSurroundings({ nodeName }: Environment, server: string): Promise<Surroundings> {
   const host = unbracketed(new URL(server).hostname)

@@ -11,7 +11,7 @@ export interface Terminal {
   readonly cluster: UserCluster
   readonly commandCluster: CommandCluster
   /** The controller that, when aborted, kills the user's commands that are in progress. */
-  readonly ending: AbortController
+  readonly kill: AbortController
 }
 
 export const isText = ({ format }: CommandContext): boolean => format !== 'json' && format !== 'yaml'

@@ -9,7 +9,7 @@ import { askUser } from '../../../../runs/require-rights.ts'
 import { readStatus } from '../../../../runs/rounds/approve.ts'
 import { updateMark } from '../../../../runs/rounds/mark-store.ts'
 import type { ClusterRow } from '../../../../runs/rounds/round-caller.ts'
-import { inVenue } from '../../../../runs/rounds/venue.ts'
+import { inRoundSession } from '../../../../runs/rounds/round-session.ts'
 import { type CommandContext, type CommandInput, stringOption } from '../../../define-command.ts'
 import { EXIT, UserError } from '../../../user-error.ts'
 import { changeOption } from '../kubeconfig-options.ts'
@@ -119,7 +119,7 @@ export async function statusOfFile(context: CommandContext, flags: CommandInput)
     rejected,
     rows: all,
     ...status
-  } = await inVenue(askedOf(line, waves, flags), callerOf(line, waves), readStatus)
+  } = await inRoundSession(askedOf(line, waves, flags), callerOf(line, waves), readStatus)
   context.signal.throwIfAborted()
   const rows = all.filter((row) => contextsIn(file).includes(row.context))
   await context.output.result({ change, ...status, clusters: rows }, () =>

@@ -7,16 +7,20 @@ import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { compareNaturally } from '../../../../base/compare-naturally.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
-import { accountOf, describeAccount, doneNodes } from '../../../../core/maintain/account.ts'
-import { lastSuccessOf, lastTurnOf } from '../../../../core/maintain/last-turn.ts'
-import { isSuspectOfRun, leftCordonsOf } from '../../../../core/maintain/node-changes.ts'
-import { describeUser } from '../../../../core/maintain/parts.ts'
-import { receiptsOf } from '../../../../core/maintain/receipts.ts'
-import { changeOf, type RunRecord, verbOf } from '../../../../core/maintain/record.ts'
-import { describeFreeze, describeRequest, type RunRequests } from '../../../../core/maintain/requests.ts'
-import type { RunLife, RunState } from '../../../../core/maintain/run-life.ts'
-import { renderOperation } from '../../../../core/maintain/run-objects.ts'
-import { isAhead } from '../../../../core/maintain/stored-times.ts'
+import { accountOf, describeAccount, doneNodes } from '../../../../core/maintain/end/account.ts'
+import { lastSuccessOf, lastTurnOf } from '../../../../core/maintain/receipts/last-turn.ts'
+import { receiptsOf } from '../../../../core/maintain/receipts/receipts.ts'
+import {
+  describeFreeze,
+  describeIntervention,
+  type Interventions,
+} from '../../../../core/maintain/record/interventions.ts'
+import { describeUser } from '../../../../core/maintain/record/parts.ts'
+import { changeOf, type RunRecord, verbOf } from '../../../../core/maintain/record/record.ts'
+import type { RunLife, RunState } from '../../../../core/maintain/record/run-life.ts'
+import { renderOperation } from '../../../../core/maintain/record/run-objects.ts'
+import { isAhead } from '../../../../core/maintain/record/stored-times.ts'
+import { isSuspectOfRun, leftCordonsOf } from '../../../../core/maintain/turns/node-changes.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { ifKubeError } from '../../../../kube/errors.ts'
 import { clusterWords } from '../../../../runs/cordoned-nodes.ts'
@@ -160,9 +164,9 @@ const isExcluded = (node: Node): boolean =>
 const describeExcluded = (names: readonly string[], input: CommandInput): string =>
   `These nodes take pods, but Kobe has left them out of the load balancers: ${names.join(', ')}. If they are sound, run \`kubectl label node ${names.join(' ')} ${Label.excludeFromLoadBalancers}-${clusterWords({ clusterOptions: clusterOptionsOf(input) })}\`.`
 
-const describeRequests = ({ freezes, cancel }: RunRequests): string[] => [
+const describeRequests = ({ freezes, cancel }: Interventions): string[] => [
   ...freezes.map((freeze) => `Frozen since ${freeze.since || 'an unknown time'}: ${describeFreeze(freeze)}`),
-  ...(cancel ? [`It has been cancelled ${describeRequest(cancel)}.`] : []),
+  ...(cancel ? [`It has been cancelled ${describeIntervention(cancel)}.`] : []),
 ]
 
 export const showRun = (context: CommandContext, input: CommandInput): Promise<undefined> =>

@@ -5,15 +5,20 @@ import { RUN_DEFAULTS } from '../../../../api/run-defaults.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { asTyped } from '../../../../base/shell-quoted.ts'
-import { describeOutcome } from '../../../../core/maintain/command-stage.ts'
-import { describeFreeze, freezesToLift, type RunRequest, withFreeze } from '../../../../core/maintain/requests.ts'
+import {
+  describeFreeze,
+  freezesToLift,
+  type Intervention,
+  withFreeze,
+} from '../../../../core/maintain/record/interventions.ts'
 import {
   commandsLeftRunning,
   lifeOf,
   type RunLife,
   type RunState,
   workerOf,
-} from '../../../../core/maintain/run-life.ts'
+} from '../../../../core/maintain/record/run-life.ts'
+import { describeOutcome } from '../../../../core/maintain/turns/command-stage.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
 import { askUser, GRANT_RIGHTS } from '../../../../runs/require-rights.ts'
 import { observePresence, type Presence, updateLease } from '../../../../runs/run-lock.ts'
@@ -69,7 +74,7 @@ export const describeSilence = ({ holder, since, endsAt }: Extract<RunLife, { si
 const lineFor = (input: CommandInput, verb: string, ...rest: string[]): string =>
   ['kobe', 'node', verb, ...clusterOptionsOf(input), ...rest].map(asTyped).join(' ')
 
-async function newRequest({ signal }: CommandContext, cluster: UserCluster, reason?: string): Promise<RunRequest> {
+async function newRequest({ signal }: CommandContext, cluster: UserCluster, reason?: string): Promise<Intervention> {
   const requestedBy = await askUser(cluster, signal)
   return omitUndefined({ id: randomHex(8), requestedBy, since: formatTimestamp(cluster.clock.now()), reason })
 }
@@ -77,7 +82,7 @@ async function newRequest({ signal }: CommandContext, cluster: UserCluster, reas
 /** A run reads its Lease every two seconds, so only one that is suspended or cut off takes this long. */
 const ACKNOWLEDGEMENT_MS = 30_000
 
-const isAcknowledged = ({ record }: RunState, { id }: RunRequest): boolean =>
+const isAcknowledged = ({ record }: RunState, { id }: Intervention): boolean =>
   record?.acknowledged?.includes(id) === true
 
 function unacknowledged({ life }: RunState, ...advice: string[]): UserError {
@@ -97,7 +102,7 @@ function unacknowledged({ life }: RunState, ...advice: string[]): UserError {
 export const freezeRun = (
   context: CommandContext,
   input: CommandInput,
-  ofFile?: Pick<RunRequest, 'id' | 'change'>,
+  ofFile?: Pick<Intervention, 'id' | 'change'>,
 ): Promise<undefined> =>
   inCluster(context, input, async (cluster) => {
     const { output } = context
@@ -124,7 +129,7 @@ export const freezeRun = (
     })
   })
 
-const describeUnknown = (id: string | undefined, lifted: readonly RunRequest[]): string =>
+const describeUnknown = (id: string | undefined, lifted: readonly Intervention[]): string =>
   id !== undefined && lifted.length === 0 ? `there is no freeze ${id}, and ` : ''
 
 /** With `change`, it lifts only what `freeze --file` has set, and other freezes, such as an approval, stay without an error. */
@@ -132,9 +137,9 @@ export const unfreezeRun = (context: CommandContext, input: CommandInput, change
   inCluster(context, input, async (cluster) => {
     const id = stringOption(input, 'id')
     const asked = { user: await askUser(cluster, context.signal), id, all: input.options.all }
-    const isMeant = (freeze: RunRequest): boolean => change === undefined || freeze.change === change
-    let lifted: readonly RunRequest[] = []
-    let holding: readonly RunRequest[] = []
+    const isMeant = (freeze: Intervention): boolean => change === undefined || freeze.change === change
+    let lifted: readonly Intervention[] = []
+    let holding: readonly Intervention[] = []
     await updateLease(cluster.client, (holder, requests) => {
       lifted = freezesToLift(requests.freezes.filter(isMeant), asked)
       holding = requests.freezes.filter((freeze) => !lifted.includes(freeze))
@@ -160,7 +165,7 @@ const nextNight = (input: CommandInput, ...states: RunState[]): string[] =>
     : []
 
 interface Cancelling {
-  readonly cancel: RunRequest & { readonly holder: string }
+  readonly cancel: Intervention & { readonly holder: string }
   /** How long to wait for the end of the process once it has acknowledged the request, or undefined for no wait. */
   readonly waitMs: number | undefined
   readonly advice: (state: RunState) => string[]
