@@ -46,6 +46,7 @@ const EXIT = {
 	unproven: 12,
 	faulty: 13,
 	doubtful: 14,
+	handedOver: 15,
 	withLease: 125,
 	hangup: 129,
 	interrupted: 130,
@@ -56,6 +57,7 @@ var UserError = class extends Error {
 	why;
 	fix;
 	run;
+	otherwise;
 	exitCode;
 	code;
 	constructor(message, options = {}) {
@@ -63,6 +65,7 @@ var UserError = class extends Error {
 		this.why = options.why;
 		this.fix = options.fix;
 		this.run = options.run;
+		this.otherwise = options.otherwise;
 		this.code = options.code;
 		this.exitCode = options.exitCode ?? EXIT.failure;
 	}
@@ -166,6 +169,7 @@ function readEnvironment(env) {
 		...optional("syncImage", env["KOBE_SYNC_IMAGE"]),
 		...optional("syncArch", env["KOBE_SYNC_ARCH"]),
 		...optional("nodeName", env["KOBE_NODE_NAME"]),
+		handsOver: env["KOBE_HAND_OVER"] === "true",
 		stateDir: env["KOBE_STATE_DIR"] || ".kobe",
 		inCluster: Boolean(env["KUBERNETES_SERVICE_HOST"])
 	};

@@ -19,6 +19,7 @@ import { cliReference } from './cli-reference.ts'
 import { clientApi } from './client-api.ts'
 import { crdFiles } from './crd-files.ts'
 import { dashboards } from './dashboards.ts'
+import { endingsReference } from './endings-reference.ts'
 import { firstDifference } from './first-difference.ts'
 import { type Generator, ROOT } from './generated-files.ts'
 import { kindsReference } from './kinds-reference.ts'
@@ -50,6 +51,7 @@ const GENERATORS: readonly Generator[] = [
   metricsReference,
   reasonsReference,
   timersReference,
+  endingsReference,
   // The bundle contains generated files, so it comes last.
   actionBundle,
 ]

@@ -42,4 +42,20 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
     replace: 'true',
     worlds: ['6'],
   },
+  {
+    name: 'the printed line has only the options that its advice adds',
+    breaks: 'AdviceWorks',
+    file: 'src/cli/commands/node/maintain/way-out.ts',
+    find: '!spent.includes(name)',
+    replace: "name !== 'window' && !spent.includes(name)",
+    worlds: ['34'],
+  },
+  {
+    name: 'a start before the window does not wait',
+    breaks: 'NoNeedlessPerson',
+    file: 'src/runs/session.ts',
+    find: 'MAX_WINDOW_WAIT_MS = 600_000',
+    replace: 'MAX_WINDOW_WAIT_MS = 0',
+    worlds: ['19'],
+  },
 ]

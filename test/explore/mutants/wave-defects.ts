@@ -70,4 +70,13 @@ export const WAVE_DEFECTS: readonly (PlantedDefect & { readonly nights?: number 
     replace: 'const MAX_RESTARTS = 0',
     worlds: ['18'],
   },
+  {
+    name: 'the line for an approval has an option that the command lacks',
+    breaks: 'AdviceWorks',
+    file: 'src/cli/commands/node/maintain/round-line.ts',
+    find: "['kobe node approve', ...words]",
+    replace: "['kobe node approve --resume', ...words]",
+    worlds: ['9'],
+    nights: 30,
+  },
 ]

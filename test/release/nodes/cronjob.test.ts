@@ -36,7 +36,7 @@ async function serveRestarts(cleanup: AsyncDisposableStack, bare: BareNodes, cal
 }
 
 test.runIf(needs('kubectl', 'cluster'))(
-  'a night of the CronJob patches every worker but its own, no request fails, and a late pod starts nothing',
+  'a night of the CronJob patches every worker, its own included, no request fails, and a late pod starts nothing',
   { timeout: 2 * PATIENCE_MS },
   async () => {
     await using cleanup = new AsyncDisposableStack()
@@ -47,7 +47,7 @@ test.runIf(needs('kubectl', 'cluster'))(
     const kubectl = (line: string, input?: string) =>
       bare.cluster.kubectl(['-n', 'kobe-maintain', ...line.split(' ')], input === undefined ? {} : { input })
     const example = parseAllDocuments(readFileSync(join(ROOT, 'examples/maintain-cronjob.yaml'), 'utf8'))
-    const [script, cronJob] = example.map((document) => document.toJS())
+    const [script, cronJob, priority] = example.map((document) => document.toJS())
     const calls: string[] = []
     const origin = await serveRestarts(cleanup, bare, calls)
     const url = `${origin}/$KOBE_NODE`
@@ -64,31 +64,36 @@ test.runIf(needs('kubectl', 'cluster'))(
 
     const pod = (field: string) => kubectl(`get pods -o jsonpath={.items[*].${field}}`)
     const inHours = (hours: number): string => new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16)
-    async function night(opensInHours: number, phase: string): Promise<string> {
+    async function night(opensInHours: number, condition: string): Promise<string> {
       const window = `--window=${inHours(opensInHours)}-${inHours(opensInHours + 3)} UTC`
       container.args = container.args.map((word: string) => (word.startsWith('--window=') ? window : word))
-      await kubectl('apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [script, cronJob] }))
+      await kubectl(
+        'apply -f -',
+        JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [script, cronJob, priority] }),
+      )
       await kubectl('create job tonight --from=cronjob/patch-nodes')
-      await until('the Job has ended', async () => /Succeeded|Failed/.test(await pod('status.phase')), PATIENCE_MS)
-      const output = await kubectl('logs job/tonight')
+      const conditions = () => kubectl('get job tonight -o jsonpath={.status.conditions[*].type}')
+      await until('the Job has ended', async () => /Complete|Failed/.test(await conditions()), PATIENCE_MS)
+      const output = await kubectl('logs --tail=-1 --prefix -l job-name=tonight')
       say(output)
-      expect(await pod('status.phase'), output).toBe(phase)
+      expect(await conditions(), output).toContain(condition)
       return output
     }
 
     expect(await night(-4, 'Failed')).toContain('no window is open')
     expect([calls, bare.names.filter((name) => bare.machines.boots(name).length > 1)]).toEqual([[], []])
+    expect(await pod('status.phase')).toBe('Failed')
     await kubectl('delete job tonight --cascade=foreground')
     const seen = await services.measure(async () => {
-      await night(-1, 'Succeeded')
+      await night(-1, 'Complete')
     })
 
-    expect(calls.toSorted()).toEqual(['/ping', '/slack', '/slack'])
-    const own = await pod('spec.nodeName')
-    const patched = FIRST_WORKERS.filter((name) => name !== own)
+    // Slack hears of both starts, and of one verdict.
+    expect(calls.toSorted()).toEqual(['/ping', '/slack', '/slack', '/slack'])
+    expect(await kubectl('get job tonight -o jsonpath={.status.failed},{.status.succeeded}')).toBe('1,1')
     const reasonOf = (name: string) => lastTurnOf(bare.nodes.get(undefined, name)!)?.reason
-    expect(bare.names.filter((name) => bare.machines.boots(name).length === 2)).toEqual(patched)
-    expect(bare.names.filter((name) => reasonOf(name) === 'nightly patching')).toEqual(patched)
+    expect(bare.names.filter((name) => bare.machines.boots(name).length === 2)).toEqual(FIRST_WORKERS)
+    expect(bare.names.filter((name) => reasonOf(name) === 'nightly patching')).toEqual(FIRST_WORKERS)
     expect(seen.filter(({ requests, failures }) => requests === 0 || failures.length > 0)).toEqual([])
     expect(await leftoversIn(bare.client)).toEqual([`${CLIENT_NODE}: kobe.kunobi.ninja/do-not-disrupt`])
   },
