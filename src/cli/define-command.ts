@@ -6,7 +6,6 @@
 import { formatDuration, parseDuration } from '../api/duration.ts'
 import type { KobeApi } from '../client/api.ts'
 import type { Environment } from '../config.ts'
-import type { VirtualWorld } from './cli-io.ts'
 import type { OptionValues } from './generated/option-values.ts'
 import type { Section } from './help/option-groups.ts'
 import type { EndingSignal } from './interrupt.ts'
@@ -118,7 +117,7 @@ export interface CommandContext {
   readonly isStdoutClosed?: () => boolean
   /** Asks the user a question and returns the answer. This property is undefined if there is no terminal. */
   readonly ask: ((question: string) => Promise<string>) | undefined
-  readonly virtual?: VirtualWorld | undefined
+  readonly virtual?: object | undefined
   /** Returns the API client for the chosen endpoint. Throws a `KobeError` if no endpoint is configured. */
   api(): Promise<KobeApi>
   /** Calls the API of the chosen endpoint. Ctrl-C aborts the call. */

@@ -3,19 +3,35 @@
 import { existsSync } from 'node:fs'
 import { someOf } from '../../base/some-of.ts'
 import { KubeconfigError, LOG_IN } from '../../kube/client/connection.ts'
-import type { KubeClientOptions } from '../../kube/client/kube-client.ts'
+import type { ClosableKubeClient, KubeClientOptions } from '../../kube/client/kube-client.ts'
 import { KUBECTL_PATIENCE } from '../../kube/client/kube-client.ts'
 import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
 import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 import { isKubeError, type KubeErrorCode } from '../../kube/errors.ts'
-import { createServerClock } from '../../kube/server-clock.ts'
-import type { UserCluster } from '../cli-io.ts'
+import { createServerClock, type ServerClock } from '../../kube/server-clock.ts'
+import type { Caller } from '../../runs/caller.ts'
 import type { ClusterChoice } from '../commands/node/kubeconfig-options.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 import { connectWith, explainingKubeconfig } from './connect-host.ts'
 
-export type { UserCluster }
+export interface UserCluster {
+  readonly client: ClosableKubeClient
+  readonly credentials: KubeClientOptions
+  /** The API server's clock, from the first response on. Use it for every time that is stored in the cluster or compared with one. */
+  readonly clock: ServerClock
+  readonly context: string
+  /** The API server's URL, without any user name and password, so that it is safe to print. */
+  readonly server: string
+}
+
+/** Replaces the clusters of the kubeconfig and the user's programs, so that months of command lines can run on a virtual clock. */
+export interface VirtualWorld {
+  clusterOf(context: string | undefined): UserCluster
+  callerOf(own: Caller, cluster: UserCluster): Caller
+}
+
+export const virtualWorldOf = ({ virtual }: Pick<CommandContext, 'virtual'>) => virtual as VirtualWorld | undefined
 
 const MAX_CONTEXTS = 10
 const NAME_A_KUBECONFIG = 'name a kubeconfig that works with kubectl: --kubeconfig FILE'
@@ -47,7 +63,8 @@ export function connectUserCluster(
   { ask, signal, virtual }: Pick<CommandContext, 'ask' | 'signal' | 'virtual'>,
   choice: ClusterChoice,
 ): UserCluster {
-  if (virtual) return virtual.clusterOf(choice.context)
+  const world = virtualWorldOf({ virtual })
+  if (world) return world.clusterOf(choice.context)
   return explainingKubeconfig(NAME_A_KUBECONFIG, () => {
     const { context, ...source } = sourceOf(choice)
     const credentials = { ...source, console: { isInteractive: ask !== undefined, signal } }

@@ -4,7 +4,7 @@ import { existsSync, mkdtempDisposableSync, readFileSync, writeFileSync } from '
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { splitWords } from '../../../src/base/split-words.ts'
-import type { VirtualWorld } from '../../../src/cli/cli-io.ts'
+import type { VirtualWorld } from '../../../src/cli/host/user-cluster.ts'
 import { runCli } from '../../../src/cli/program.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import type { Fleet } from './virtual-round.ts'
@@ -17,7 +17,7 @@ export interface Desk extends Fleet, Disposable {
   read(name: string): string | undefined
 }
 
-export const CHANNELS = ['webhook', 'heartbeat', 'slack', 'pagerduty'] as const
+const CHANNELS = ['webhook', 'heartbeat', 'slack', 'pagerduty'] as const
 
 /** The values of `--notify` for one receiver of each type. */
 export const NOTIFY = CHANNELS.map((name) =>
@@ -126,7 +126,7 @@ export async function startLine(
     stdout: sink('stdout'),
     stderr: sink('stderr'),
     signal: cancel.signal,
-    virtual: { ...world, clusterOf: (context) => resolve() ?? world.clusterOf(context) },
+    virtual: { ...world, clusterOf: (context: string) => resolve() ?? world.clusterOf(context) },
   }).then((exitCode) => life.signal.aborted || Object.assign(line, { exitCode }))
   await Promise.race([hasBegun, exit])
   return line

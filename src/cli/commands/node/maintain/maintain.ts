@@ -10,7 +10,7 @@ import { GRANT_RIGHTS } from '../../../../runs/require-rights.ts'
 import type { Connection } from '../../../../runs/rounds/round-caller.ts'
 import { performRun } from '../../../../runs/run.ts'
 import { type CommandContext, type CommandInput, listOption } from '../../../define-command.ts'
-import { clusterError, connectUserCluster, describeCluster } from '../../../host/user-cluster.ts'
+import { clusterError, connectUserCluster, describeCluster, virtualWorldOf } from '../../../host/user-cluster.ts'
 import { requireYes } from '../../../terminal/choose.ts'
 import { clockTime } from '../../../terminal/live/elapsed.ts'
 import { causeText } from '../../../terminal/live/watch-operation.ts'
@@ -68,7 +68,7 @@ export async function connect(
     terminal,
     clusterOptions: request.clusterOptions,
     cluster: { ...cluster, client: { ...cluster.client, close }, clientAt: clientsWith(cluster.credentials) },
-    caller: context.virtual?.callerOf(caller, cluster) ?? caller,
+    caller: virtualWorldOf(context)?.callerOf(caller, cluster) ?? caller,
     close() {
       close()
       commandCluster.close()

@@ -12,7 +12,7 @@ import {
 } from '../../../../wording/describe-report.ts'
 import { describeStages } from '../../../../wording/node-steps.ts'
 import { plainMessage, progressText, shownPhase } from '../../../terminal/live/operation-view.ts'
-import type { RunReport } from './run-report.ts'
+import type { RunReport } from '../maintain/report.ts'
 import { SYSTEM_COLUMNS, systemRow } from './run-report.ts'
 
 /** Wraps text in a Markdown code span, which keeps a ticket system from turning a name into a link, a mention or HTML. */
