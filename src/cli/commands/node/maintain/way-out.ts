@@ -39,7 +39,9 @@ function lineWith(line: EndedLine, more: NextLine & { skip?: readonly string[] }
   const own = Object.fromEntries(Object.entries(options).filter(([name]) => !spent.includes(name)))
   const context = failedIn !== undefined && Object.keys(more).length > 0 && { context: failedIn }
   const report = (more.resume || options.resume) && { report: nextReport(line) }
-  const all = Object.entries({ ...own, ...context, ...more, ...report })
+  // The cluster and the added options come first, so that a reader finds them in a long line.
+  const first = { file: undefined, kubeconfig: undefined, context: undefined, ...more }
+  const all = Object.entries({ ...first, ...own, ...context, ...more, ...report })
   const words = more.abort
     ? wordsOf(all.filter(([name]) => OF_ABORT.includes(name)))
     : [...wordsOf(all), ...(rest.length > 0 ? ['--', ...rest] : [])]

@@ -1,8 +1,8 @@
 import { defineCommand } from '../../../define-command.ts'
 import { OPERATION_ARGUMENT } from '../../../nodes/cluster-argument.ts'
 import { findOperation } from '../../../nodes/find-operation.ts'
+import type { RunReport } from '../maintain/report.ts'
 import { markdownReport } from './markdown-report.ts'
-import type { RunReport } from './run-report.ts'
 import { readKeptReport } from './run-report.ts'
 
 export const reportCommand = defineCommand({
