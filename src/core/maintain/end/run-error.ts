@@ -66,7 +66,7 @@ function howToGoOn(end: Released): string {
   if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
   const leftOut = record.operation?.result?.leftOut?.filter(({ reason }) => reason !== NodeReason.WindowClosed) ?? []
   const notBack = nodesNotBack(end)
-  const also = isRepeatable(request) ? `${resumeFlags(request)} and ` : ''
+  const also = isRepeatable(request) ? `${resumeFlags(request)} with ` : ''
   const until = request.isScheduled ? ', until twice --command-timeout has passed' : ''
   const choices = unfinishedCommands(record).map(([name, command]) => {
     const flags = `${also}--retry ${name} or --assume-done ${name}`

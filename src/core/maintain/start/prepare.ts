@@ -274,7 +274,7 @@ function refuseRunningCommands(request: MaintainRequest, record: RunRecord, writ
   throw refusal(
     'a command of this run may still be running',
     unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
-    `check the node, and ${writer}; then add ${isRepeatable(request) ? `${resumeFlags(request)} and ` : ''}${choices}${byItself}`,
+    `check the node, and ${writer}; then add ${isRepeatable(request) ? `${resumeFlags(request)} with ` : ''}${choices}${byItself}`,
     { next: { resume: true, retry: nodes }, skip: { nodes, resumes: true } },
   )
 }
