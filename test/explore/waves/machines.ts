@@ -118,9 +118,11 @@ export function applyRemedy(life: Life, machine: Machine): void {
 const soundIn = (life: Life, context: string): Machine[] =>
   machinesIn(life, context).filter((one) => harmsOn(life, one).length === 0 && !life.broken.has(one))
 
-/** Taints, drains and ends the oldest sound machine, as the cluster autoscaler does. */
+/** Taints, drains and ends the oldest sound machine, as the cluster autoscaler does. That spares a node with `scale-down-disabled`. */
 export function scaleDown(life: Life, context: string): void {
-  const [machine] = soundIn(life, context)
+  const machine = soundIn(life, context).find(
+    (one) => nodeOf(life, one)?.metadata.annotations?.[Annotation.scaleDownDisabled] !== 'true',
+  )
   if (machine === undefined) return
   const taint = { key: 'ToBeDeletedByClusterAutoscaler', effect: 'NoSchedule' }
   retire(life, machine, 'deleted')
