@@ -106,10 +106,10 @@ function printWaiting({ output }: CommandContext, run: RunView | undefined): voi
   if (run) output.say('', `The scheduled run ${run.name} of ${run.change} waits for it. ${run.summary}.`)
 }
 
-/** The receipt of the last turn's run has what the account has found since, such as that the node is outdated. */
+/** The receipt of the last turn's run has what the account has found since, such as that the node is outdated. A later run may have replaced it. */
 function nodeView(node: Node, now: number) {
   const receipts = receiptsOf(node)
-  const last = receipts.findLast(({ run }) => run === lastTurnOf(node)?.run)
+  const last = receipts.findLast(({ run }) => run === lastTurnOf(node)?.run) ?? lastTurnOf(node)
   const { time, seconds, run, change, user, reason, cause } = last ?? {}
   const outcome = isSuspectOfRun(node) ? 'Suspect' : last?.outcome
   const successes =
