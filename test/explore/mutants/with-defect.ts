@@ -11,6 +11,7 @@ const run =
   subject === 'nights'
     ? (await import('../nights/run-nights.ts')).runNights
     : (await import('../waves/run-waves.ts')).runWaves
-requirePlanted()
 const { nights } = defect as { nights?: number }
 await run({ nights, seeds: (seeds.length > 0 ? seeds : defect.worlds).map(Number), trace: false, json: true })
+// The CLI loads a command only when a line names it.
+requirePlanted()

@@ -8,8 +8,9 @@ import { judgeWaves, RULES } from '../../explore/waves/judge.ts'
 import { liveCampaign } from '../../explore/waves/live-campaign.ts'
 import { NODE, ROOT } from '../../support/run.ts'
 
-// A check and pods that heal, a suspect node, dead nodes during and after a round, an abort, and a round that grows too old.
-test.for([5, 9, 16, 23, 25, 27, 31])('the campaign of seed %i has no violation', async (seed) => {
+// A check and pods that heal, a suspect node, dead nodes during and after a round, an abort, a round that grows too old,
+// and one whose only own node is scaled down.
+test.for([5, 9, 16, 23, 25, 27, 31, 3036])('the campaign of seed %i has no violation', async (seed) => {
   expect(judgeWaves(await liveCampaign(generateCampaign(seed)))).toEqual([])
 })
 

@@ -50,7 +50,10 @@ function eventsOf({ mark, changed, present, tolerated, requireProof, watchedSinc
   const flapped = counted.length > tolerated ? counted : []
   // A mark of release 0.10.0 has no count, but its bake time began with at least one node.
   const had = mark.changed ?? 1
-  return { flapped, others: back.filter((node) => !flapped.includes(node)), had, gone: had - present }
+  // The nodes of an earlier round can show harm, but prove nothing about the packages of this one.
+  const isOfEarlierRound = ({ changedAt }: ChangedNode): boolean => changedAt < momentOf(mark.startedAt, 0)
+  const hasNoOwn = mark.firstRound !== undefined && !mark.isCarriedOver && changed.every(isOfEarlierRound)
+  return { flapped, others: back.filter((node) => !flapped.includes(node)), had, gone: had - present, hasNoOwn }
 }
 
 export function judgeBake(observed: BakeObserved): BakeJudgement {
@@ -63,9 +66,9 @@ export function judgeBake(observed: BakeObserved): BakeJudgement {
 
 function judgeEvents(observed: BakeObserved): BakeJudgement {
   const { mark, present, healed, requireProof, now } = observed
-  const { flapped, others, had, gone } = eventsOf(observed)
+  const { flapped, others, had, gone, hasNoOwn } = eventsOf(observed)
   const loss = `${gone} of ${had} changed nodes are gone`
-  if (requireProof && gone > had / 2) {
+  if (requireProof && gone > (hasNoOwn ? 0 : had / 2)) {
     const voided = { ...withoutProof(mark, now), changed: present, voids: (mark.voids ?? 0) + 1, setback: loss }
     return { mark: voided, remarks: [] }
   }
