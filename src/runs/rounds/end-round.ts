@@ -13,7 +13,7 @@ import { fallbackId } from '../publish.ts'
 import { RunNotifier } from '../run-notifier.ts'
 import type { Session } from '../session.ts'
 import type { ClusterRow, RoundOutcome } from './round-caller.ts'
-import type { RoundJudge } from './round-judge.ts'
+import { decisionsIn, type RoundJudge } from './round-judge.ts'
 import type { RoundSession } from './round-session.ts'
 import { describeRow, readRows } from './round-status.ts'
 
@@ -87,7 +87,10 @@ function errorOf(end: RoundStop, rows: readonly ClusterRow[]): RunError | undefi
 
 function causesOf(error: RunError | undefined, { failedIn, wait, expiry, runs }: RoundStop): string[] {
   // The error of a cluster's run may quote the output of a check, which its message does not.
-  const cause = failedIn === undefined ? error && describeError(error) : `${failedIn}: ${runs?.get(failedIn)?.message}`
+  const cause =
+    failedIn === undefined
+      ? error && describeError(error)
+      : `the run in ${failedIn} has stopped it. ${runs?.get(failedIn)?.message}`
   const isUntold = wait?.kind === 'Approval' && error?.advice.why !== wait.message
   return [...new Set([cause ?? [], expiry ? describeError(expiry) : [], isUntold ? wait.message : []].flat())]
 }
@@ -139,12 +142,14 @@ function endingOfRound({ asked, first }: RoundSession, end: RoundStop, rows: rea
 }
 
 /**
- * The alert of a round has the ID of its first cluster. Release 0.10.0 named it after the first context, and also opened one
+ * The alert of a round has the ID of its first cluster, which the others know too while the round is unfinished.
+ * Release 0.10.0 named it after the first context, and also opened one
  * for the run in each cluster.
  */
 function alertIdsOf({ asked, first, watches }: RoundSession): string[] {
   const fallback = fallbackId(asked.request, first.cluster)
-  const own = [watches[0]?.id ?? fallback, fallback, hash('sha256', first.cluster.context).slice(0, 16)]
+  const stored = decisionsIn(watches).gate?.clusters.find(({ context }) => context === first.cluster.context)
+  const own = [watches[0]?.id ?? stored?.id ?? fallback, fallback, hash('sha256', first.cluster.context).slice(0, 16)]
   return [...new Set([...own.map((id) => `waves-${id}`), ...watches.flatMap(({ id }) => id ?? [])])]
 }
 

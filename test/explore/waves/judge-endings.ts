@@ -1,11 +1,14 @@
 /** Judges how each line has ended: what the channels were told, whether the advice works, and whether a refusal has a cause. */
 
 import { DAY_MS } from '../../../src/base/day.ts'
-import { isWhole, type Line, nameOf, overlaps, type Story } from './chronicle.ts'
+import { isSilent, isWhole, type Line, nameOf, overlaps, type Story } from './chronicle.ts'
 
 const truths = (findings: readonly (string | false)[]): string[] => findings.filter((one) => one !== false)
 
-function untruthsOf(line: Line, openAlerts: number): string[] {
+/** `alerts` has the open alerts, each with whether it was opened while the first cluster, whose ID its key should have, was silent. */
+function untruthsOf(line: Line, alerts: ReadonlyMap<string, boolean>): string[] {
+  const openAlerts = alerts.size
+  const withId = [...alerts.values()].filter((isBlind) => !isBlind).length
   const { end, exitCode, chat, pages, cordoned, hasCalledHeartbeat } = line
   const { event = end, reason } = line.messages.findLast(({ operation }) => operation.type === 'Round') ?? {}
   const seemsWell = hasCalledHeartbeat || pages.some(({ event_action }) => event_action === 'resolve')
@@ -15,7 +18,7 @@ function untruthsOf(line: Line, openAlerts: number): string[] {
     reason === 'PreflightFailed' && end !== 'Refused' && `the reason of ${end} is ${reason}`,
     chat.length > 1 && `Slack gets ${chat.length} messages in one night`,
     end === 'Failed' && (chat.length === 0 || openAlerts === 0) && 'a failure is not told, or leaves no alert open',
-    openAlerts > 1 && `${openAlerts} alerts are open for one round`,
+    withId > 1 && `${withId} alerts are open for one round`,
     hasCalledHeartbeat && openAlerts > 0 && 'an alert stays open after a sound night',
     seemsWell && cordoned.length > 0 && `all seems well, but ${cordoned.map(nameOf)} stay cordoned`,
   ])
@@ -25,11 +28,13 @@ const hasCompany = ({ lines }: Story, line: Line): boolean =>
   lines.some((one) => one !== line && overlaps(one, line.from, line.to))
 
 export function judgeChannels(story: Story): string[] {
-  const alerts = new Set<string>()
+  const alerts = new Map<string, boolean>()
   return story.lines.flatMap((line) => {
+    const isBlind = isSilent(story, 'c1', line.from, line.to)
     for (const { event_action, dedup_key } of line.pages)
-      alerts[event_action === 'trigger' ? 'add' : 'delete'](dedup_key)
-    return isWhole(line) && line.exitCode !== undefined && !hasCompany(story, line) ? untruthsOf(line, alerts.size) : []
+      if (event_action === 'trigger') alerts.set(dedup_key, isBlind && alerts.get(dedup_key) !== false)
+      else alerts.delete(dedup_key)
+    return isWhole(line) && line.exitCode !== undefined && !hasCompany(story, line) ? untruthsOf(line, alerts) : []
   })
 }
 

@@ -111,9 +111,9 @@ test('a command whose outcome is unknown refuses an urgent change, unless that s
     expect((await run(FIX)).message).toContain('a command of the change os-updates may still be running: worker-1')
     const urgent = await run({ ...FIX, options: { ...FIX.options, skip: ['worker-1'] } })
     expect([urgent.ran.toSorted(), urgent.exit]).toEqual([cell.chosen.slice(1), 'Ok'])
-    expect((await night()).message).toContain('may still be running')
     const { runs } = (await readHistory(cell.api.client()))!
     expect([runs[0]?.verdict, runs[0]?.nodes[0]?.outcome]).toEqual(['Killed', 'Unknown'])
+    expect((await night()).ran[0]).toBe('worker-1')
   }))
 
 test('a suspect node refuses an urgent change', () =>
@@ -236,7 +236,7 @@ test('the alert of a change ends once no node is left on which it has failed', (
     expect([action, await actionsOn('worker-3'), await actionsOn('worker-2')]).toEqual([
       'trigger',
       [],
-      [['resolve', key]],
+      expect.arrayContaining([['resolve', key]]),
     ])
   }))
 

@@ -252,7 +252,7 @@ describe('a round', () => {
       const failed = await run(ROUND, { command: async () => Number(++calls === 4) })
       expect(failed.pages).toEqual([`trigger kobe/waves-${ids[0]}/change/os`])
       expect(failed.sent['slack']!.map(({ text }) => text)).toEqual([
-        expect.stringContaining('prod: worker-1: its command exited with 1'),
+        expect.stringContaining('in prod has stopped it. worker-1: its command exited with 1'),
       ])
       expect([failed.error.run, failed.error.otherwise.run]).toEqual([
         expect.not.stringContaining('--context'),

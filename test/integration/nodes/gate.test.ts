@@ -196,7 +196,7 @@ test.each([
   ['dev no longer bakes for 1h', APPROVING, PROBE],
   ['prod no longer needs an approval', BAKING, PROBE],
   ['the cluster that was prod no longer waits for the one that was dev', STRICT.toReversed(), PROBE],
-  ['a check is missing', STRICT, {}],
+  ['a check of healthyIf or nextIf is missing', STRICT, {}],
 ])('a round is refused until a person accepts that %s', (why, waves, run) =>
   inGate(async ({ night, approve }) => {
     await night({ waves: STRICT }, PROBE)

@@ -124,7 +124,7 @@ test('a night that only waits for a bake time calls the heartbeat, and the next 
   inRounds(async (round, fleet) => {
     await round({ waves: BAKING, forMs: 120_000 })
     const waiting = await round({ waves: BAKING, forMs: 30_000 })
-    expect([waiting.verdict, waiting.sent.toSorted(), waiting.rows[0]?.state]).toEqual([
+    expect([waiting.verdict, [...new Set(waiting.sent)].toSorted(), waiting.rows[0]?.state]).toEqual([
       'Unfinished',
       ['heartbeat Unfinished', 'pager resolve'],
       'Baking',

@@ -4,7 +4,6 @@
  */
 
 import { formatDuration } from '../../../api/duration.ts'
-import { plural } from '../../../base/plural.ts'
 import type { ClusterName, Wave } from './round.ts'
 
 export interface GatedCluster extends ClusterName {
@@ -55,8 +54,6 @@ export function weakenings(stored: Gate | undefined, present: Gate, isOpen: bool
   if (!isOpen && stored.clusters.every((one) => successorOf(one, present))) return []
   return [
     ...stored.clusters.flatMap((one) => weakeningsOf(one, stored, present)),
-    ...(present.checks < stored.checks
-      ? [`it has ${present.checks} of the round's ${plural(stored.checks, 'check')} in healthyIf and nextIf`]
-      : []),
+    ...(present.checks < stored.checks ? ['a check of healthyIf or nextIf is missing'] : []),
   ]
 }
