@@ -16,7 +16,7 @@ export const NIGHT_DEFECTS: readonly PlantedDefect[] = [
     file: 'src/core/maintain/end/account.ts',
     find: 'dueNow(record, observed).filter((name) => !named.has(name))',
     replace: '[]',
-    worlds: ['85'],
+    worlds: ['2657'],
   },
   {
     name: 'the end of the window stops nothing',

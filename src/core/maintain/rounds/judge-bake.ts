@@ -52,8 +52,15 @@ function eventsOf({ mark, changed, present, tolerated, requireProof, watchedSinc
   const had = mark.changed ?? 1
   // The nodes of an earlier round can show harm, but prove nothing about the packages of this one.
   const isOfEarlierRound = ({ changedAt }: ChangedNode): boolean => changedAt < momentOf(mark.startedAt, 0)
+  const gone = had - present
   const hasNoOwn = mark.firstRound !== undefined && !mark.isCarriedOver && changed.every(isOfEarlierRound)
-  return { flapped, others: back.filter((node) => !flapped.includes(node)), had, gone: had - present, hasNoOwn }
+  return {
+    flapped,
+    others: back.filter((node) => !flapped.includes(node)),
+    had,
+    gone,
+    isVoid: gone > (hasNoOwn ? 0 : had / 2),
+  }
 }
 
 export function judgeBake(observed: BakeObserved): BakeJudgement {
@@ -66,9 +73,9 @@ export function judgeBake(observed: BakeObserved): BakeJudgement {
 
 function judgeEvents(observed: BakeObserved): BakeJudgement {
   const { mark, present, healed, requireProof, now } = observed
-  const { flapped, others, had, gone, hasNoOwn } = eventsOf(observed)
+  const { flapped, others, had, gone, isVoid } = eventsOf(observed)
   const loss = `${gone} of ${had} changed nodes are gone`
-  if (requireProof && gone > (hasNoOwn ? 0 : had / 2)) {
+  if (requireProof && isVoid) {
     const voided = { ...withoutProof(mark, now), changed: present, voids: (mark.voids ?? 0) + 1, setback: loss }
     return { mark: voided, remarks: [] }
   }
