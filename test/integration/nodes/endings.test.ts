@@ -281,3 +281,21 @@ describe('a round', () => {
       expect((await run(`${ROUND} --change other --dry-run`)).stderr).toContain('--abort --change os')
     }))
 })
+
+test('a command that fails the service check after each node is rejected, although somebody repairs the service each time', () =>
+  atDesk(['dev', 'prod'], async (run) => {
+    const nights = []
+    for (const _night of [1, 2, 3, 4, 5]) {
+      let isBroken = false
+      async function command(): Promise<number> {
+        isBroken = true
+        return 0
+      }
+      nights.push(await run(`${ROUND} --healthy-if true`, { command, answer: async () => Number(isBroken) }))
+    }
+    expect(nights.flatMap(({ ran }) => ran).filter((node) => node.startsWith('prod'))).toEqual([])
+    expect(nights.at(-1)?.error).toMatchObject({
+      error: expect.stringContaining('is rejected'),
+      why: expect.stringContaining('service check'),
+    })
+  }))

@@ -1,12 +1,11 @@
 /** Decides whether the proof and the bake time of a finished cluster still count, once it has no trouble and a later wave waits for it. */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { named } from '../../nodes/state/problem.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
 import type { ChangedNode } from './changed-nodes.ts'
 import type { Finding } from './decisions.ts'
-import type { RoundMark, StoredTrouble } from './round-mark.ts'
+import { type RoundMark, type StoredTrouble, withoutProof } from './round-mark.ts'
 
 interface BakeObserved {
   readonly mark: RoundMark
@@ -32,14 +31,18 @@ interface BakeJudgement {
 const MAX_RESTARTS = 2
 
 /** Without a proof, the round gives the cluster another run, which also takes the nodes that lack the change by now. */
-const withoutProof = (mark: RoundMark, now: number): RoundMark =>
-  omitUndefined<RoundMark>({ ...mark, provenAt: undefined, bakesFrom: undefined, provesFrom: formatTimestamp(now) })
+/** Returns why the command is rejected, if the cluster has had to begin anew too often. */
+export const restartsFinding = (
+  { restarts = 0, setback }: RoundMark,
+  workloads: readonly number[] = [],
+): Finding | undefined =>
+  restarts > MAX_RESTARTS
+    ? { cause: `the bake time had to begin anew ${restarts} times, last because ${setback}`, nodes: [], workloads }
+    : undefined
 
-function restarted({ healed }: BakeObserved, mark: RoundMark, setback: string): BakeJudgement {
-  const restarts = (mark.restarts ?? 0) + 1
-  const cause = `the bake time had to begin anew ${restarts} times, last because ${setback}`
-  const rejection = restarts > MAX_RESTARTS ? { cause, nodes: [], workloads: healed?.workloads ?? [] } : undefined
-  return { mark: { ...mark, restarts, setback }, rejection, remarks: [] }
+function restarted({ healed }: BakeObserved, before: RoundMark, setback: string): BakeJudgement {
+  const mark = { ...before, restarts: (before.restarts ?? 0) + 1, setback }
+  return { mark, rejection: restartsFinding(mark, healed?.workloads), remarks: [] }
 }
 
 function eventsOf({ mark, changed, present, tolerated, requireProof, watchedSince }: BakeObserved) {

@@ -24,7 +24,7 @@ import { isSuspectOfRun } from '../turns/node-changes.ts'
 import { type ChangedNode, changedNodes, lostInTurn, overwrittenNodes } from './changed-nodes.ts'
 import type { Finding, Rejection } from './decisions.ts'
 import { failingPods } from './failing-workloads.ts'
-import { judgeBake } from './judge-bake.ts'
+import { judgeBake, restartsFinding } from './judge-bake.ts'
 import type { RoundMark, StoredTrouble } from './round-mark.ts'
 
 /** Something that holds the round. It ends the process only once it `hasLasted`, because a single reading may be a fluke. */
@@ -184,7 +184,7 @@ function downFinding({ changed, down, mark, nodeTimeoutMs, now }: Facts): Findin
     const until = down.includes(node) ? now : node.backAt
     return until !== undefined && until - momentOf(stored, node.downSince ?? until) >= nodeTimeoutMs
   })
-  const cause = `${named(lost)} stayed down for ${formatDuration(nodeTimeoutMs)} after it`
+  const cause = `${named(lost)} stayed down for ${formatDuration(nodeTimeoutMs)} after the command`
   return lost.length > 0 ? finding(cause, namesOf([...new Set([...lost, ...down])])) : undefined
 }
 
@@ -235,7 +235,9 @@ function holdOf(facts: Facts): Trouble | undefined {
 /** In the last wave, a node that is down keeps the command from nobody. */
 const rejectionIn = (facts: Facts): Finding | undefined =>
   suspectFinding(facts) ??
-  (facts.laterWaves === 'None' ? undefined : (downFinding(facts) ?? removalFinding(facts) ?? lossFinding(facts)))
+  (facts.laterWaves === 'None'
+    ? undefined
+    : (downFinding(facts) ?? removalFinding(facts) ?? lossFinding(facts) ?? restartsFinding(facts.mark)))
 
 const markWith = ({ mark, all, laterWaves }: Facts, trouble: StoredTrouble | undefined): RoundMark =>
   omitUndefined<RoundMark>({

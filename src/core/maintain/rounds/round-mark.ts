@@ -11,7 +11,7 @@ import { reasonOf } from '../../nodes/state/operation.ts'
 import { momentOf } from '../../nodes/state/run-facts.ts'
 import { isSameCommand } from '../command/command-digest.ts'
 import { type Account, leftNodes } from '../end/account.ts'
-import { isFinished, isProven, type RunRecord } from '../record/record.ts'
+import { hasBegun, isFinished, isOfPresentPart, isProven, type RunRecord } from '../record/record.ts'
 import { setAsideNodes } from '../turns/failures.ts'
 import { MAX_STEADY } from './failing-workloads.ts'
 import type { Round, Wave } from './round.ts'
@@ -230,8 +230,24 @@ const MAX_LEFT = 20
 const keepsBakeTime = ({ bakesFrom, isFinished: wasFinished, isCarriedOver }: RoundMark): boolean =>
   bakesFrom !== undefined && (wasFinished === true || isCarriedOver === true)
 
+export const withoutProof = (mark: RoundMark, now: number): RoundMark =>
+  omitUndefined<RoundMark>({ ...mark, provenAt: undefined, bakesFrom: undefined, provesFrom: formatTimestamp(now) })
+
+/**
+ * A service check that fails after the command is trouble, as it is in the bake time. Otherwise a person who repairs the
+ * service after each node would carry the command through the cluster.
+ */
+function afterFailedCheck(mark: RoundMark, record: RunRecord, now: number): RoundMark {
+  const { operation, commands } = record
+  const hasFailed = operation?.phase === 'Failed' && reasonOf({ status: operation }) === NodeReason.HealthCheckFailing
+  if (!hasFailed || ![...commands.values()].some((one) => hasBegun(one) && isOfPresentPart(record, one))) return mark
+  const setback = 'a service check failed after the command'
+  return { ...withoutProof(mark, now), restarts: (mark.restarts ?? 0) + 1, setback }
+}
+
 /** Returns the mark after a part of the cluster's run. */
-export function markAfterRun(mark: RoundMark, record: RunRecord, account: Account, now: number): RoundMark {
+export function markAfterRun(before: RoundMark, record: RunRecord, account: Account, now: number): RoundMark {
+  const mark = afterFailedCheck(before, record, now)
   // The record may be older than the round, and its earlier commands may have installed other packages.
   const own = [...record.commands.values()].filter(
     (command) =>
