@@ -3,7 +3,7 @@ import { ENDINGS } from '../../src/core/maintain/end/ending.ts'
 import type { Generator } from './generated-files.ts'
 
 const SITUATIONS: Readonly<Record<keyof typeof ENDINGS, string>> = {
-  Done: 'Every chosen node is done, needed no work, was excluded by you, or was deleted.',
+  Done: 'Every chosen node is done, needed no work, was excluded by you, or was deleted. If a node has had a turn, the reason is `Succeeded`.',
   WindowEnded:
     'The `--window` has closed without a failure. Kobe has finished a node, or has only waited for Jobs, a bake time or an approval.',
   UntilPassed: 'The time of `--until` has passed in the same way.',

@@ -78,6 +78,9 @@ function warningsOf({
   ].filter((warning) => warning !== false)
 }
 
+const RECORD_IS_LOST =
+  'The run has no record, so Kobe cannot tell what has become of the nodes whose turn it was. Their command may still be running, or may have broken them. Check the nodes that are cordoned, and any that were deleted since.'
+
 /**
  * For a retirement, returns a warning for each node whose command did not finish. If the Node is already deleted, the
  * run's record is the only sign that its machine may still exist.
@@ -119,7 +122,13 @@ async function removeRun(
 ): Promise<void> {
   const now = session.cluster.clock.now()
   if (!stored?.isWaiting) {
-    const unreleased = await releaseNodes(client, await listNodes(client), { record, isFinal: true, givesBack, now })
+    const unreleased = await releaseNodes(client, await listNodes(client), {
+      record,
+      isFinal: true,
+      givesBack,
+      now,
+      change: session.request.options.change,
+    })
     if (unreleased.length > 0) throw unreleasedError({ ...session, unreleased })
     const room = record && roomOf(record.options)
     if (room !== undefined) await deletePlaceholders(client, room)
@@ -143,6 +152,12 @@ async function giveUp(
   return [`${part.user} has aborted it`, account && describeAccount(account)].filter(Boolean).join('. ')
 }
 
+const warningsOfAbort = (leftovers: Leftovers, record: RunEnd['record'], hasRun: boolean): string[] => [
+  ...warningsOf(leftovers),
+  ...unfinishedMachines(record),
+  ...(hasRun && !record ? [RECORD_IS_LOST] : []),
+]
+
 export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<Conclusion> {
   const { caller, request, cluster, lock } = session
   const client = leaderClient(cluster.client, () => !lock.isHeld)
@@ -154,7 +169,7 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   const givesBack = leftovers.givenBack && new Set(leftovers.givenBack)
   const hasRun = stored !== undefined || nodes.some(hasTraces)
   const aborted = (hasRun || Boolean(givesBack?.size)) && !request.isDryRun
-  for (const warning of [...warningsOf(leftovers), ...unfinishedMachines(record)]) caller.say('Info', warning)
+  for (const warning of warningsOfAbort(leftovers, record, hasRun)) caller.say('Info', warning)
   const message = aborted ? await giveUp(session, client, stored, { record, givesBack, leftovers }) : ''
   await removeHandOver(session, nodes)
   const left = leftovers.broken ? await listNodes(client) : nodes

@@ -5,7 +5,7 @@ import { NAMESPACES } from '../api/builtin/core.ts'
 import { RUN_DEFAULTS } from '../api/run-defaults.ts'
 import { formatTimestamp } from '../api/timestamp.ts'
 import { asTyped } from '../base/shell-quoted.ts'
-import { type Account, accountOf } from '../core/maintain/end/account.ts'
+import { accountOf } from '../core/maintain/end/account.ts'
 import { endingOfRun } from '../core/maintain/end/ending.ts'
 import type { MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { RUN_OBJECT } from '../core/maintain/record/record.ts'
@@ -78,12 +78,16 @@ async function endsBlock({ request, cluster, caller }: Session, { verdict, finis
 }
 
 /** Returns the account of the unfinished run of the request's change, or that of a run which has chosen no node yet. */
-async function accountOfRefused({ request, cluster }: Session, isAlive: boolean): Promise<Account> {
+async function accountOfRefused(
+  { request, cluster }: Session,
+  isAlive: boolean,
+): Promise<Pick<Conclusion, 'account' | 'record'>> {
   const { nodes, now, record } = await readChange(cluster, changeOfRequest(request), () => isAlive)
   const options = { ...RUN_DEFAULTS, ...request.options, ...scheduledOptions(request) }
   const unstarted = { id: '', startedAt: formatTimestamp(now), options, selection: request.selection, nodes: [] }
   const account = accountOf(record ?? { ...unstarted, commands: new Map() }, { nodes, now, isAlive, unneeded: [] })
-  return { ...account, isUnasked: request.onlyIf !== undefined }
+  // The run of another process has not been refused, so the messages must not have its name.
+  return { account: { ...account, isUnasked: request.onlyIf !== undefined }, ...(record && !isAlive && { record }) }
 }
 
 /** The channels also learn which nodes wait because a run has not begun. The cluster may be the cause, so it may give no account. */
@@ -91,8 +95,8 @@ export async function endEarly(session: Session, error: RunError): Promise<Concl
   const { request } = session
   const hasAccount = error.kind === 'Refused' && !request.isDryRun && request.mode !== 'abort'
   const isAlive = error.advice.waitsFor === 'WorkingRun'
-  const account = hasAccount ? await accountOfRefused(session, isAlive).catch(ifKubeError()) : undefined
-  return { ...endingOfRun({ ...request, account, error }), ...(account && { account }) }
+  const known = hasAccount ? await accountOfRefused(session, isAlive).catch(ifKubeError()) : undefined
+  return { ...endingOfRun({ ...request, ...known, error }), ...known }
 }
 
 /**

@@ -67,8 +67,10 @@ interface Advice {
   readonly fix?: string | undefined
   /** Set if `fix` says how to continue, repeat or give up the run. */
   readonly isUnfinished?: boolean
-  /** The workers without which the same request would get further, and whether it then has to resume the run. */
-  readonly skip?: { readonly nodes: readonly string[]; readonly resumes: boolean } | undefined
+  /** The workers without which the same request would get further, and whether it then has to resume the run. It `isOnlyWay` if only another change's line can finish them. */
+  readonly skip?:
+    | { readonly nodes: readonly string[]; readonly resumes: boolean; readonly isOnlyWay?: true }
+    | undefined
   /** The line that finishes the nodes, once the cause is removed. */
   readonly next?: NextLine | undefined
   /** Set if the reason code of the error's ending is not exact enough. */

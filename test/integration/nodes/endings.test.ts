@@ -272,7 +272,19 @@ describe('a round', () => {
           if (metadata.name.startsWith('kobe-maintain')) apiOf(desk).delete(type, metadata)
       const printed = printedLine((await run(ROUND)).line)!
       expect([printed.includes('--abort'), (await run(printed)).exitCode]).toEqual([true, 0])
-      expect((await run(ROUND)).ran).toContain('prod/worker-3')
+      const { exitCode, ran, sent } = await run(ROUND)
+      expect([exitCode, ran[0], ran.at(-1), sent['heartbeat']!.length]).toEqual([0, 'dev/worker-2', 'prod/worker-3', 1])
+    }))
+
+  test('that is renamed after a suspect node prints a line that repairs it', () =>
+    atDesk(['dev', 'prod'], async (run, desk) => {
+      await run(`${ROUND} --scheduled`, breaks(desk, true))
+      const renamed = `${ROUND} --scheduled --change other`
+      const { error } = await run(renamed)
+      expect([error.run, (await run(error.otherwise.run, breaks(desk, true))).exitCode]).toEqual([undefined, 9])
+      desk.write('patch.sh', 'corrected')
+      const { ran } = await run((await run(renamed)).error.run, breaks(desk, false))
+      expect(ran.slice(0, 2).toSorted()).toEqual(['dev/worker-1', 'dev/worker-2'])
     }))
 
   test('that is renamed names the unfinished one', () =>

@@ -29,6 +29,8 @@ export interface RunEnd {
   readonly yields?: boolean
   /** The names of the nodes that `kobe node retire --abort` returns to service. It is undefined for any other end of a run. */
   readonly givesBack?: ReadonlySet<string> | undefined
+  /** The change that the user has named in the abort of a run whose record is lost. */
+  readonly change?: string | undefined
   readonly now: number
 }
 
@@ -57,16 +59,22 @@ export function staysCordoned(node: Node, record: RunRecord | undefined): boolea
 
 const dropsMarks = ({ isFinal, yields = false }: RunEnd): boolean => isFinal || yields
 
+/** Without a record, the command line of the abort is all that tells whose cordon this is. */
+const changeWithoutRecord = (node: Node, { change }: RunEnd): string[] | undefined =>
+  change !== undefined && staysCordoned(node, undefined) ? [change] : undefined
+
 /** Returns the changes that have yet to succeed on the node before Kobe lifts its cordon, once this run has released it. */
 function awaitedChanges(node: Node, end: RunEnd): string[] {
   const { record } = end
   // A run sets its own cordon only on a node that somebody has uncordoned, which has ended all earlier claims.
   const isOurs = node.metadata.annotations?.[Annotation.maintenanceCordon] !== undefined
   const before = isOurs ? [] : leftCordonsOf(node)
-  if (record === undefined || wayOfRun(record.options) !== 'Maintain') return before
+  if (record === undefined) return changeWithoutRecord(node, end) ?? before
+  if (wayOfRun(record.options) !== 'Maintain') return before
+  const isClaimed = isOurs || before.length > 0
   const change = changeOf(record.options)
   const others = before.filter((one) => !isSameChange(one, change))
-  if (dropsMarks(end) && staysCordoned(node, record) && (isOurs || before.length > 0)) return [...others, change]
+  if (dropsMarks(end) && staysCordoned(node, record) && isClaimed) return [...others, change]
   return others.length > 0 && isFinished(record.commands.get(node.metadata.name)) ? others : before
 }
 

@@ -2,7 +2,7 @@
 
 import type { Node } from '../../../api/builtin/node.ts'
 import { named } from '../../nodes/state/problem.ts'
-import { invalid, type MaintainRequest, refusal } from '../maintain-request.ts'
+import { invalid, type MaintainRequest, refusal, resumeFlags } from '../maintain-request.ts'
 import { lastTurnOf } from '../receipts/last-turn.ts'
 import { changeOf, isSameChange, isSkipped, type RunRecord } from '../record/record.ts'
 import { assumedDone, isChosen, isSuspectOfRun, suspectsOfRun } from '../turns/node-changes.ts'
@@ -30,16 +30,22 @@ export function refuseEarlierSuspects(request: MaintainRequest, record: RunRecor
     (name) => !record.commands.has(name) && !isSkipped(record, name) && !isTaken(name),
   )
   if (suspects.length === 0 || record.options.retirement || record.options.drill) return
-  const options = suspects.map((name) => `--node ${name}`).join(' ')
+  const canRetry = request.mode === 'resume' && suspects.every((name) => isChosen(record, name))
   const isOfChange = (node: Node): boolean => isSameChange(lastTurnOf(node)?.change ?? '', changeOf(record.options))
-  const correct =
-    nodes.every((node) => !suspects.includes(node.metadata.name) || isOfChange(node)) && request.isScheduled
-      ? 'correct the command, and repeat your command line'
-      : `run a corrected command with ${options} and without --scheduled`
+  const isOwn = request.isScheduled && nodes.every((node) => !suspects.includes(node.metadata.name) || isOfChange(node))
   throw refusal(
     `an earlier run has probably broken ${named(suspects)}`,
     'the same command would probably break the next node too',
-    `${correct}, or repair and uncordon ${named(suspects)}`,
-    { skip: { nodes: suspects, resumes: false } },
+    `${isOwn ? 'correct the command, and repeat your command line' : howToRepair(request, suspects, canRetry)}, or repair and uncordon ${named(suspects)}`,
+    {
+      skip: { nodes: suspects, resumes: false },
+      next: canRetry && !isOwn ? { resume: true, retry: suspects } : undefined,
+    },
   )
+}
+
+function howToRepair(request: MaintainRequest, suspects: readonly string[], canRetry: boolean): string {
+  const each = (flag: string): string => suspects.map((name) => `${flag} ${name}`).join(' ')
+  if (canRetry) return `correct the command, and add ${resumeFlags(request)} ${each('--retry')}`
+  return `run a corrected command with ${each('--node')} and without --scheduled${request.inRound ? ' and --file' : ''}`
 }

@@ -53,7 +53,7 @@ export function requireSettled(
       `the change ${change} has probably broken ${named(suspects)}`,
       'moved pods could fail there, and this change would be blamed',
       fix,
-      { skip: { nodes: suspects, resumes: false } },
+      { skip: { nodes: suspects, resumes: false, isOnlyWay: true } },
     )
   const unknown = [...schedule.commands].filter(([name, command]) => {
     const node = byName.get(name)
@@ -64,7 +64,7 @@ export function requireSettled(
       `a command of the change ${change} may still be running`,
       unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
       `check the node; then ${fix}`,
-      { skip: { nodes: unknown.map(([name]) => name), resumes: false } },
+      { skip: { nodes: unknown.map(([name]) => name), resumes: false, isOnlyWay: true } },
     )
 }
 

@@ -18,6 +18,8 @@ interface EndedLine {
   readonly failedIn?: string | undefined
 }
 
+type Skip = NonNullable<RunError['advice']['skip']>
+
 /** The options that decide about single nodes once, so that the next command line must not repeat them. */
 const SPENT: readonly string[] = ['retry', 'retryChanged', 'assumeDone', 'acceptDamage']
 const OF_ABORT: readonly string[] = ['file', 'kubeconfig', 'context', 'change', 'yes', 'output', 'abort']
@@ -42,10 +44,24 @@ function lineWith(line: EndedLine, more: NextLine & { skip?: readonly string[] }
   // The cluster and the added options come first, so that a reader finds them in a long line.
   const first = { file: undefined, kubeconfig: undefined, context: undefined, ...more }
   const all = Object.entries({ ...first, ...own, ...context, ...more, ...report })
+  // The change tells the abort whose cordons it leaves, so that the next night lifts them.
+  const change = request.isScheduled && !request.options.change ? ['--change', 'scheduled'] : []
   const words = more.abort
-    ? wordsOf(all.filter(([name]) => OF_ABORT.includes(name)))
+    ? [...wordsOf(all.filter(([name]) => OF_ABORT.includes(name))), ...change]
     : [...wordsOf(all), ...(rest.length > 0 ? ['--', ...rest] : [])]
   return [`kobe node ${request.verb}`, ...words.map(asTyped)].join(' ')
+}
+
+/** Returns the line that goes on without some nodes, and what it is for. */
+function skipLine(line: EndedLine, skip: Skip, spent: readonly string[]): UserError['otherwise'] {
+  const { request, failedIn } = line
+  const resume = skip.resumes && !request.given.scheduled && ({ resume: true } as const)
+  const nodes = [...(request.options.skip ?? []), ...skip.nodes]
+  const opens = failedIn === undefined ? '' : ', which lets later waves get the command'
+  return {
+    fix: `to go on without ${someOf(skip.nodes)}${opens}`,
+    run: lineWith(line, { ...resume, skip: nodes }, skip.resumes ? SPENT : spent),
+  }
 }
 
 /** The first line finishes the nodes. It is left out if it is the same line, and there is no other. */
@@ -53,20 +69,13 @@ function linesOf(
   line: EndedLine,
   { kind, advice: { next = {}, skip } }: RunError,
 ): Pick<UserError, 'run' | 'otherwise'> {
-  const { request, failedIn } = line
+  const { request } = line
   // A run that was refused has not acted on the user's decisions.
   const spent = kind === 'Refused' ? [] : SPENT
   const merged = kind === 'Refused' && next.retry ? { ...next, retry: [...request.retry, ...next.retry] } : next
   const run = lineWith(line, merged, spent)
   if (!skip?.nodes.length) return { run: Object.keys(next).length > 0 ? run : undefined, otherwise: undefined }
-  const resume = skip.resumes && !request.given.scheduled && ({ resume: true } as const)
-  const without = lineWith(
-    line,
-    { ...resume, skip: [...(request.options.skip ?? []), ...skip.nodes] },
-    skip.resumes ? SPENT : spent,
-  )
-  const opens = failedIn === undefined ? '' : ', which lets later waves get the command'
-  return { run, otherwise: { fix: `to go on without ${someOf(skip.nodes)}${opens}`, run: without } }
+  return { run: skip.isOnlyWay ? undefined : run, otherwise: skipLine(line, skip, spent) }
 }
 
 /** Returns the exit code of an outcome without an error, and throws the error of any other. */
