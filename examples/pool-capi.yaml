@@ -9,9 +9,6 @@ spec:
   ttl: 2h
   # Machines of a cloud often need more than the default of 10 minutes.
   creatingTimeout: 30m
-  upgradePolicy:
-    # While a changed template does not work, jobs get members of the last one that did.
-    fallback: LastWorking
   backend:
     type: capi
     capi:

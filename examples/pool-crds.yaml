@@ -6,9 +6,6 @@ metadata:
   namespace: kobe-system
 spec:
   size: 1
-  upgradePolicy:
-    # While a changed template does not work, jobs get members of the last one that did.
-    fallback: LastWorking
   backend:
     type: embedded
   cluster:

@@ -7,9 +7,6 @@ metadata:
 spec:
   size: 2
   ttl: 1h
-  upgradePolicy:
-    # While a changed template does not work, jobs get members of the last one that did.
-    fallback: LastWorking
   backend:
     type: k3s
     k3s:

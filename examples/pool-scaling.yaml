@@ -22,8 +22,6 @@ spec:
     scaleDownAfter: 5m
     queueTimeout: 5m
   upgradePolicy:
-    # While a changed template does not work, jobs get members of the last one that did.
-    fallback: LastWorking
     maxRecycling: 1
     maxSurge: 1
     minReadyDuringUpgrade: 1

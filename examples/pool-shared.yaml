@@ -11,7 +11,6 @@ spec:
   ttl: 1h
   maxTtl: 4h
   upgradePolicy:
-    fallback: LastWorking
     minReadyDuringUpgrade: 1
   backend:
     type: embedded

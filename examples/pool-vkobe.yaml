@@ -7,9 +7,6 @@ metadata:
 spec:
   size: 1
   ttl: 1h
-  upgradePolicy:
-    # While a changed template does not work, jobs get members of the last one that did.
-    fallback: LastWorking
   backend:
     type: vkobe
     vkobe:

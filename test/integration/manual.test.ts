@@ -100,28 +100,6 @@ test('a page that shows a file of examples shows what is in it', () => {
     expect(`${lines.join('\n')}\n`, file).toBe(readFromRoot(file!).replace(/^(# .*\n)+/, ''))
 })
 
-/** Returns the pools in a text: whole YAML documents, and one-line manifests that a command echoes. */
-function poolsIn(text: string): string[] {
-  const isPool = (part: string) => /\bkind"?: "?ClusterPool\b/.test(part)
-  const isEcho = (line: string) => /^\s*echo /.test(line)
-  const lines = text.split('\n')
-  const documents = lines.filter((line) => !isEcho(line)).join('\n')
-  return [...lines.filter(isEcho), ...documents.split(/^(?:---|```.*|EOF)$/m)].filter(isPool)
-}
-
-test('every pool that a reader can copy has the fallback', () => {
-  const files = pages(
-    '*.md',
-    'docs/**/*.md',
-    'examples/**/*.yaml',
-    'deploy/chart/{ci/*,values.yaml,templates/NOTES.txt}',
-  )
-  const pools = files.flatMap((file) => poolsIn(readFromRoot(file)).map((pool) => ({ file, pool })))
-  const fallback = /^[^#\n]*upgradePolicy"?:(?:\s|#.*\n|max\w+: \d+|[{"])*fallback"?: "?LastWorking\b/m
-  expect(pools.length).toBeGreaterThan(20)
-  expect(pools.filter(({ pool }) => !fallback.test(pool)).map(({ file }) => file)).toEqual([])
-})
-
 const proseOf = (page: string) => readFromRoot(page).replace(/^```.*?^```/gms, '')
 
 /** As GitHub derives them from the headings. */

@@ -132,7 +132,7 @@ export const ForecastSchema = object(
 export const UpgradePolicySchema = object('How members are replaced when the template of the pool changes.', {
   maxRecycling: defaulted(
     count(
-      'Maximum number of outdated members that are replaced at once. With 0, none is replaced, but new members still use the new template.',
+      'Maximum number of outdated members that are replaced at once. With 0, none is replaced, but new members still use the new template once it works.',
     ),
     1,
   ),
@@ -145,7 +145,7 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
   fallback: optional(
     choice(
       ['None', 'LastWorking'],
-      'With `LastWorking`, Kobe keeps refilling the pool from the last working template until a new template works. A template works once a member is Ready and its addons have started. Default: `None`.',
+      'With `LastWorking`, Kobe keeps refilling the pool from the last working template until a new template works. A template works once a member is Ready and its addons have started. With `None`, jobs may get members whose addons have not started. Default: `LastWorking`, but the pool then keeps to `maxSurge`, and one without a Ready member falls back only once the new template has failed.',
     ),
   ),
   keptTemplates: optional(

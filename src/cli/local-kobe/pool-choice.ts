@@ -23,7 +23,11 @@ export const POOL_CHOICE_OPTIONS = [
     description: 'use this embedded ClusterPool, with its addons and nodes, instead of the default pool',
     complete: 'file',
   },
-  { flags: '--strict', description: 'keep a simulated pod waiting if Kubernetes would not start it' },
+  {
+    flags: '--strict',
+    description: 'keep a simulated pod waiting if Kubernetes would not start it (default, unless the pool says otherwise)',
+  },
+  { flags: '--no-strict', description: 'start such a pod, and only warn of it' },
   {
     flags: '--containers',
     description: 'experimental: really run pods, under Docker or Podman; a lease gives root access to this machine',

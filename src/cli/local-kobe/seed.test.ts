@@ -3,7 +3,7 @@ import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { KubeError } from '../../kube/errors.ts'
-import { ensureFirstPool, ensureLocalAdmin, ensureNamespace, FIRST_POOL, firstPool } from './seed.ts'
+import { ensureFirstPool, ensureLocalAdmin, ensureNamespace, FIRST_POOL, firstPool, firstPoolName } from './seed.ts'
 
 const NAMESPACE = 'kobe-system'
 const ref = { name: 'local-admin', namespace: NAMESPACE }
@@ -52,16 +52,20 @@ it('adds cluster permissions to an older policy, and keeps explicit ones', async
 const POOL_OPTIONS = { namespace: NAMESPACE, storage: 'sqlite', version: 'v1.36.0' } as const
 const poolRef = { name: FIRST_POOL, namespace: NAMESPACE }
 
-it('gives a new first pool the fallback', async () => {
+it.each([
+  [{}, true],
+  [{ strict: false }, undefined],
+  [{ containers: true }, undefined],
+] as const)('with %j, a new first pool has strict: %s', async (choice, strict) => {
   const kube = createMemoryKube()
-  await ensureFirstPool(kube, POOL_OPTIONS)
-  expect((await kube.get(CLUSTER_POOLS, poolRef)).spec.upgradePolicy?.fallback).toBe('LastWorking')
+  await ensureFirstPool(kube, { ...POOL_OPTIONS, ...choice })
+  const { spec } = await kube.get(CLUSTER_POOLS, { name: firstPoolName(choice), namespace: NAMESPACE })
+  expect(spec.backend.embedded?.strict).toBe(strict)
 })
 
-it('does not change an existing first pool that has no fallback', async () => {
+it('does not make an existing first pool strict', async () => {
   const kube = createMemoryKube()
-  const stored = await kube.create(CLUSTER_POOLS, firstPool(POOL_OPTIONS))
+  const stored = await kube.create(CLUSTER_POOLS, firstPool({ ...POOL_OPTIONS, strict: false }))
   await ensureFirstPool(kube, POOL_OPTIONS)
-  expect(stored.spec.upgradePolicy?.fallback).toBeUndefined()
   expect(await kube.get(CLUSTER_POOLS, poolRef)).toEqual(stored)
 })

@@ -138,15 +138,9 @@ interface FirstPoolOptions extends PoolChoice {
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
 
-/**
- * Creates the default pool of `kobe up`, unless it exists. It gets the upgrade fallback `LastWorking`, so that a broken
- * edit does not leave jobs without clusters. `firstPool` itself sets no fallback, because nobody edits the temporary
- * pool of `--local`.
- */
+/** Creates the default pool of `kobe up`, unless it exists. */
 export async function ensureFirstPool(client: KubeClient, options: FirstPoolOptions): Promise<void> {
-  const pool = firstPool(options)
-  const spec = { ...pool.spec, upgradePolicy: { fallback: 'LastWorking' } } as const
-  await createIfMissing(client, CLUSTER_POOLS, withClusterPoolDefaults({ ...pool, spec }))
+  await createIfMissing(client, CLUSTER_POOLS, firstPool(options))
 }
 
 export function firstPool({ namespace, storage, version, sizing, ...choice }: FirstPoolOptions): Draft<ClusterPool> {

@@ -9,6 +9,7 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import {
+  asksForFallback,
   awaitedWorkloads,
   awaitsAddons,
   describeAddon,
@@ -75,7 +76,7 @@ export function awaitWorkloads(observed: InstanceObserved, now: number): Step | 
   const { instance, evidence } = observed
   const pool = poolOf(observed)
   if (pool === undefined || !isTrial(observed, pool)) return undefined
-  if (!hasFallback(pool.spec) && !awaitsFirstResult(observed, pool, now)) return undefined
+  if (!withholdsUnstarted(pool) && !awaitsFirstResult(observed, pool, now)) return undefined
   const workloads = latestWorkloads(observed)
   const excused = pool.status?.excusedWorkloads
   if (haveStarted(pool.spec, workloads, excused)) return undefined
@@ -90,6 +91,13 @@ export function awaitWorkloads(observed: InstanceObserved, now: number): Step | 
     status: settle(instance, status, { reason: Reason.AddonsStarting, message, notice: Reason.AddonsStarting }, now),
   }
 }
+
+/**
+ * Reports whether the pool offers no member of an unproven template before its addons have started. By default, that
+ * begins once some template has worked, because until then the pool has nothing better to offer.
+ */
+const withholdsUnstarted = ({ spec, status }: ClusterPool): boolean =>
+  asksForFallback(spec) || (hasFallback(spec) && status?.workingSpecHash !== undefined)
 
 /**
  * Reports whether the member's addons must be checked because its template has not worked yet. A member that is built

@@ -4,7 +4,13 @@ import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 
 export const holdsForAddons = ({ addons }: PoolSpec): boolean => addons.some(({ holdUpgrade }) => holdUpgrade !== false)
 
-export const hasFallback = ({ upgradePolicy }: PoolSpec): boolean => upgradePolicy?.fallback === 'LastWorking'
+export const hasFallback = ({ upgradePolicy }: PoolSpec): boolean => upgradePolicy?.fallback !== 'None'
+
+/**
+ * Reports whether the pool's spec names the fallback. A pool that has it only by default keeps the pace of its upgrade
+ * policy, falls back later (see `fallback-due.ts`), and offers the members of a first template at once.
+ */
+export const asksForFallback = ({ upgradePolicy }: PoolSpec): boolean => upgradePolicy?.fallback === 'LastWorking'
 
 /**
  * Reports whether, according to its status, the pool is still waiting for the addons of its current template to start

@@ -5,7 +5,7 @@
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { plural } from '../../base/plural.ts'
 import type { Note } from '../plan.ts'
-import { hasFallback } from './addon-workloads.ts'
+import { asksForFallback } from './addon-workloads.ts'
 import type { PoolFacts } from './facts.ts'
 
 export function withFallbackState(cause: Note, facts: PoolFacts): Note {
@@ -32,7 +32,7 @@ function fallbackState({
   history,
 }: PoolFacts): { text: string; fails: boolean } | undefined {
   if (substitute === undefined) {
-    const isWanted = hasFallback(observed.pool.spec) && proof.isPending && (history.pin ?? history.pause) === undefined
+    const isWanted = asksForFallback(observed.pool.spec) && proof.isPending && !(history.pin ?? history.pause)
     return isWanted ? { text: 'there is no fallback, because no other template has worked', fails: false } : undefined
   }
   const { why, revision, template } = substitute

@@ -1,8 +1,8 @@
 /**
- * Implements `upgradePolicy.fallback: LastWorking`. Until the current template has worked, the pool is refilled from
- * the last template that did, and one extra member tries the current one. Members of the old template are recycled as
- * outdated only to make room for that extra member. They have their own failure count and backoff. A pause refills the
- * pool in the same way, but does not try the current template.
+ * Implements the fallback, which every pool has unless its `upgradePolicy.fallback` is `None`. Until the current
+ * template has worked, the pool is refilled from the last template that did, and one member tries the current one.
+ * Members of the old template are recycled as outdated only to make room for that member. They have their own failure
+ * count and backoff. A pause refills the pool in the same way, but does not try the current template.
  */
 
 import { parseTimestamp } from '../../api/timestamp.ts'
@@ -54,7 +54,7 @@ export function markFallback(
 }
 
 /** Only a fallback or a pause creates a member of an outdated template after the current revision has begun. */
-const revisionBegan = (history: History | undefined): number =>
+export const revisionBegan = (history: History | undefined): number =>
   parseTimestamp(currentRevision(history)?.createdAt) ?? Number.POSITIVE_INFINITY
 
 /** Returns the earlier revision from which a member may be set up, also after the fallback that began it has ended. */

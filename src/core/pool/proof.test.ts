@@ -153,8 +153,42 @@ describe('a fallback', () => {
     expect(plan([aLeased({ n: 1, specHash: HASH_B })], given).deeds).toEqual(['create new', 'create old', 'create old'])
   })
 
-  test('is off by default', () => {
-    expect(plan([], { lastWorking, status: failing }).deeds).toEqual([])
+  test('is off with None', () => {
+    const none = { upgradePolicy: { ...spec.upgradePolicy, fallback: 'None' } } as const
+    expect(plan([], { lastWorking, spec: none, status: failing }).deeds).toEqual([])
+  })
+
+  describe('that the spec does not name', () => {
+    const byDefault = (instances: ClusterInstance[], more: Given = {}) => plan(instances, { lastWorking, ...more }).deeds
+    const noSurge = { upgradePolicy: { maxSurge: 0, maxRecycling: 1, minReadyDuringUpgrade: 0 } }
+
+    test('refills a pool that has a Ready member', () => {
+      expect(byDefault([old(1)])).toEqual(['create new', 'create old'])
+    })
+
+    test('builds a pool without a Ready member from the new template', () => {
+      expect(byDefault([aLeased({ n: 1, specHash: HASH_B })])).toEqual(['create new', 'create new'])
+    })
+
+    test('refills that pool once the new template has failed, or an addon shows a fault', () => {
+      expect(byDefault([], { status: failing })).toEqual(['create old', 'create old'])
+      expect(byDefault([anInstance({ n: 1, since: T0, ...STUCK })])).toEqual(['create old', 'create old'])
+      expect(byDefault([anInstance({ n: 1, ...STARTING })])).toEqual(['create new'])
+    })
+
+    test('keeps the pace of a pool without addons, until a job takes a member', () => {
+      const fast = { addons: [], upgradePolicy: { maxSurge: 0, maxRecycling: 2, minReadyDuringUpgrade: 0 } }
+      expect(byDefault([old(1), old(2)], { spec: fast })).toEqual(['recycle 1', 'recycle 2', 'create new', 'create new'])
+      const taken = aLeased({ n: 2, specHash: HASH_B, since: T0 })
+      expect(byDefault([old(1), taken], { spec: { addons: [] } })).toEqual(['create new', 'create old'])
+    })
+
+    test('creates no extra member under maxSurge 0, also between two attempts', () => {
+      expect(byDefault([old(1), old(2)], { spec: noSurge })).toEqual(['recycle 1', 'create new'])
+      expect(byDefault([old(2), anInstance({ n: 3, since: T0, ...STUCK })], { spec: noSurge })).toEqual([])
+      expect(byDefault([old(2)], { spec: noSurge, status: failing })).toEqual([])
+      expect(byDefault([], { spec: noSurge, status: failing })).toEqual(['create old'])
+    })
   })
 
   test('works in backoff, keeps its Creating members, and resets no failure', () => {

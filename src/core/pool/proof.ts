@@ -8,6 +8,7 @@
 import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { awaitedWorkloads, hasFallback, haveStarted, holdsForAddons } from './addon-workloads.ts'
+import { isFallbackDue } from './fallback-due.ts'
 import { isOfCurrentRevision, type Member } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 import { currentRevision, type History, hasUntestedGates } from './revisions/history.ts'
@@ -16,9 +17,11 @@ export interface TemplateProof {
   readonly hasWorked: boolean
   /**
    * True while outdated members are kept because the current template has not worked yet. This applies only if the pool
-   * has addons to wait for, has a fallback, or has edited readiness gates.
+   * has addons to wait for, falls back, or has edited readiness gates.
    */
   readonly isPending: boolean
+  /** True if the pool should be refilled from the last template that worked, if it has one. */
+  readonly fallsBack?: boolean
   /** True if the template has worked, but no member has passed its edited readiness gates. */
   readonly triesGates?: boolean
   readonly workingSpecHash: string | undefined
@@ -52,7 +55,12 @@ export function proofOf(
   members: readonly Member[],
   now: number,
 ): TemplateProof {
-  const proof = proofOfTemplate(observed, members, now)
+  const proof = withGates(proofOfTemplate(observed, members, now), history, members)
+  const fallsBack = !proof.hasWorked && isFallbackDue(observed, history, proof, members)
+  return fallsBack ? { ...proof, isPending: true, fallsBack } : proof
+}
+
+function withGates(proof: TemplateProof, history: History, members: readonly Member[]): TemplateProof {
   if (!proof.hasWorked || !hasUntestedGates(history)) return proof
   const hasPassed = members.some((one) => one.readySince !== undefined && isOfCurrentRevision(one))
   return hasPassed ? proof : { ...proof, hasWorked: false, isPending: true, triesGates: true }
@@ -62,7 +70,7 @@ function proofOfTemplate(observed: PoolObserved, members: readonly Member[], now
   const { specHash, pool } = observed
   const { spec, status } = pool
   const stored = { workingSpecHash: status?.workingSpecHash, excused: status?.excusedWorkloads ?? [] }
-  const unproven = { ...stored, hasWorked: false, isPending: holdsForAddons(spec) || hasFallback(spec) }
+  const unproven = { ...stored, hasWorked: false, isPending: holdsForAddons(spec) }
   if (specHash.state !== 'known') return unproven
   if (specHash.hash === stored.workingSpecHash) return { ...stored, hasWorked: true, isPending: false }
   const excused = failingInAllOld(pool, members, now) ?? stored.excused
@@ -97,7 +105,8 @@ function failingInAllOld({ spec, status }: ClusterPool, members: readonly Member
   )
   // During a fallback, members of the old template may be only seconds old and still starting. The list that was stored
   // when their template was proven is more reliable.
-  if (old.length === 0 || (hasFallback(spec) && working !== undefined)) return undefined
+  const isYoung = (member: Member): boolean => now < startingUntil(member)
+  if (old.length === 0 || (hasFallback(spec) && working !== undefined && old.some(isYoung))) return undefined
   const [first = [], ...others] = old.map((member) => failingIn(member, now))
   return first.filter((workload) => others.every((failing) => failing.includes(workload)))
 }

@@ -5,17 +5,12 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
 
-export function riskyDefaults({ backend, addons, bootstraps, upgradePolicy }: PoolSpec): string[] {
+export function riskyDefaults({ backend }: PoolSpec): string[] {
   // The API server has already applied the default, so a k3s backend without any settings is taken to mean that the user chose no backend.
   const hasDefaultBackend = backend.type === 'k3s' && Object.keys(backend).length === 1
-  const canBreak = addons.length + bootstraps.length > 0 || backend.type !== 'embedded'
-  return [
-    hasDefaultBackend &&
-      'spec.backend is k3s, the default, whose members are privileged pods; most pools should use vkobe',
-    canBreak &&
-      upgradePolicy?.fallback === undefined &&
-      'spec.upgradePolicy.fallback is not set, so a broken template stops new jobs; set it to LastWorking, or to None to accept that',
-  ].filter((warning) => warning !== false)
+  return hasDefaultBackend
+    ? ['spec.backend is k3s, the default, whose members are privileged pods; most pools should use vkobe']
+    : []
 }
 
 /** Returns the warnings about risky defaults as notes for a new pool. A pool that was created from `--pool-file` gets none. */

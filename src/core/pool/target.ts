@@ -3,6 +3,7 @@
  * one for each queued lease, plus extra members when leases arrive faster than members are created.
  */
 
+import { asksForFallback } from './addon-workloads.ts'
 import { awaitsResume, type PartialPlan, type PoolFacts, remaining } from './facts.ts'
 import { isOfCurrentRevision } from './member.ts'
 
@@ -58,8 +59,18 @@ export function missingCurrent(facts: PoolFacts, planned: PartialPlan): number {
   const { total, have } = targetOf(facts, planned)
   const missing = facts.fallback === undefined ? Math.max(0, total - have) : 0
   if (missing > 0 || (facts.fallback === undefined && !facts.proof.triesGates)) return missing
-  const isWanted = (total > 0 || facts.trial?.isRetried) && !awaitsResume(facts)
-  return isWanted && !hasTrial(facts, planned) ? 1 : 0
+  const isWanted = triesWithinTarget(facts) ? have < total : total > 0 || facts.trial?.isRetried
+  return isWanted && !awaitsResume(facts) && !hasTrial(facts, planned) ? 1 : 0
+}
+
+/**
+ * Reports whether the member that tries the new template takes one of the pool's warm places during a fallback, because
+ * the pool's upgrade policy allows no extra member.
+ */
+export function triesWithinTarget(facts: PoolFacts): boolean {
+  const { options, observed, proof } = facts
+  if (asksForFallback(observed.pool.spec) || proof.triesGates || awaitsResume(facts)) return false
+  return options.warm > 0 && (options.maxSurge === 0 || options.maxRecycling === 0)
 }
 
 function outrunDemand({ options, by, now }: PoolFacts, ready: number): number {

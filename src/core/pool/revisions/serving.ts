@@ -10,7 +10,6 @@ import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import type { Revision } from '../../../api/v1alpha1/pool-revisions.ts'
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { hasFallback } from '../addon-workloads.ts'
 import type {
   CurrentTemplate,
   PoolObserved,
@@ -56,8 +55,8 @@ export interface Substitute {
 }
 
 export function substituteOf(observed: PoolObserved, history: History, proof: TemplateProof): Substitute | undefined {
-  const { pool, specHash, templates } = observed
-  const fallsBack = hasFallback(pool.spec) && proof.isPending && history.pin === undefined
+  const { specHash, templates } = observed
+  const fallsBack = proof.fallsBack === true && history.pin === undefined
   const paused = findRevision(history, history.pause?.revision)
   const revision = paused ?? (fallsBack ? workingRevisions(history)[0] : undefined)
   if (revision === undefined) return undefined

@@ -5,8 +5,9 @@
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import { type PartialPlan, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import { isOfCurrentRevision } from '../member.ts'
 import { missingMembers, placesTaken } from '../snapshots/room.ts'
-import { missingCurrent } from '../target.ts'
+import { missingCurrent, triesWithinTarget } from '../target.ts'
 import { createMembers, roomAfterFailures } from './scale-up-rule.ts'
 
 export const fallbackRule: PoolRule = {
@@ -18,8 +19,11 @@ export const fallbackRule: PoolRule = {
     if (fallback === undefined) return {}
     const { nextAttemptAt = now } = fallback.failures
     if (now < nextAttemptAt) return { wakeAt: [nextAttemptAt] }
+    // The place of the member that tries the new template stays free between its attempts. Otherwise each attempt would
+    // cost a member that works.
+    const keptFree = triesWithinTarget(facts) && !facts.by.ready.some(isOfCurrentRevision) ? 1 : 0
     const count = Math.min(
-      missingMembers(facts, planned),
+      missingMembers(facts, planned) - keptFree,
       roomFor(facts, planned),
       roomAfterFailures(facts, fallback.failures, planned),
     )
