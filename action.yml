@@ -7,7 +7,7 @@ inputs:
   require-endpoint:
     description: With true, a missing endpoint is an error, and no Kobe is started on the runner. Default is false.
   strict:
-    description: With true, pods on a Kobe that is started on the runner wait where Kubernetes would not start them, and such a pod fails the job. Default is false.
+    description: With true, pods on a Kobe that is started on the runner wait where Kubernetes would not start them, and such a pod fails the job. With false, Kobe only warns. Default is true, unless the pool file sets strict.
   fail-on-no-effect:
     description: With true, a job fails if it has used a feature without effect in its embedded cluster, such as an unenforced NetworkPolicy. Default is false, which warns.
   pool-file:

@@ -88,7 +88,7 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const bound = await awaitCluster(runner, api, await ask(waitTimeoutMs), { signal, leftMs, ask })
   const { id } = bound
   runner.mask(accessOf(bound).token)
-  save({ ...settings, id, bound, isStrict: (await isStrictCluster(bound, signal)) ?? isOn(runner, 'strict') })
+  save({ ...settings, id, bound, isStrict: (await isStrictCluster(bound, signal)) ?? isMeantToBeStrict(runner, target) })
   const kubeconfig = join(folder, 'kubeconfig')
   writePrivate(kubeconfig, bound.kubeconfig)
   spawn(process.execPath, [import.meta.filename, 'keep', folder], { detached: true, stdio: 'ignore' }).unref()
@@ -100,6 +100,10 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   runner.report('info', `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`)
   reportWarnings(runner, api, bound)
 }
+
+/** Stands in for a cluster that did not say if it is strict, so that a job cannot pass because no pod was checked. */
+const isMeantToBeStrict = (runner: Runner, { source }: ApiTarget): boolean =>
+  runner.input('strict') ? isOn(runner, 'strict') : source === LOCAL && !wantsContainers(runner)
 
 function reportWarnings(runner: Runner, api: KobeApi, bound: UsableLease): void {
   const warning = templateWarning(bound)

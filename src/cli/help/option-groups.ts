@@ -5,7 +5,7 @@
 
 const GROUPS = {
   'Clusters on this machine':
-    /^(local|pool-file|no-pool|containers|kubernetes|nodes|ignore-network-policies|strict|simulate-nodes|demo)$/,
+    /^(local|pool-file|no-pool|containers|kubernetes|nodes|ignore-network-policies|(no-)?strict|simulate-nodes|demo)$/,
   'Checks of simulated pods': /^(assume-present|assume-ready|declared-only|fail-on-references)$/,
   'The lease': /^(ttl|name|from|from-file|fresh|metadata|ensure|keepalive|idle-timeout)$/,
   'Which nodes': /^(group|node|zone|label|older-than|if-.*)$/,
@@ -14,7 +14,7 @@ const GROUPS = {
   'Setting a safety rule aside':
     /^(force|force-drain-after|accept-damage|ignore-locks|discard-volume|allow-.*|skip-.*)$/,
   Waiting: /^(no-wait|timeout|wait-.*|exit-on-freeze|fail-on-left-out)$/,
-  'Addresses and TLS': /^(listen|public-url|metrics-auth|tls-.*|.*-port)$/,
+  'Addresses and TLS': /^(listen|public-url|(no-)?metrics-auth|tls-.*|.*-port)$/,
   Providers: /^(provider|(reboot|cloudstack|webhook|aws|capi)-.*)$/,
 }
 

@@ -104,6 +104,16 @@ function policyChoice({ options }: CommandInput, hasRealPods: boolean): Pick<Poo
   )
 }
 
+function strictChoice({ options }: CommandInput, hasRealPods: boolean): Pick<PoolChoice, 'strict'> {
+  if (options.strict === false && options.failOnReferences)
+    throw usageError(
+      '--no-strict and --fail-on-references cannot be used together',
+      'leave out --no-strict, because only a strict cluster checks references',
+    )
+  const strict = options.failOnReferences || options.strict
+  return strict === undefined || hasRealPods ? {} : { strict }
+}
+
 export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolChoice {
   const file = stringOption(input, 'poolFile')
   const upstream = upstreamChoice(input)
@@ -114,7 +124,8 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
     declaredOnly: input.options.declaredOnly === true || undefined,
     failOnReferences: input.options.failOnReferences === true || undefined,
   })
-  const simulated = firstGiven(input, ['strict', 'fromFile', ...(Object.keys(checks) as OptionName[])])
+  const strict = strictChoice(input, real !== undefined)
+  const simulated = input.options.strict ? 'strict' : firstGiven(input, ['fromFile', ...(Object.keys(checks) as OptionName[])])
   if (real && simulated !== undefined)
     throw usageError(
       `${flagOf(real)} and ${flagOf(simulated)} cannot be used together`,
@@ -125,7 +136,7 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
     ...(real && { containers: true }),
     ...policyChoice(input, real !== undefined),
     ...(file !== undefined && { poolFile: resolve(cwd, file) }),
-    ...((input.options.strict === true || checks.failOnReferences) && { strict: true }),
+    ...strict,
     ...(Object.keys(checks).length > 0 && { checks }),
   }
 }
@@ -133,8 +144,11 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
 export function refusePoolChoice(choice: PoolChoice): void {
   const [name] = Object.keys(choice.checks ?? choice)
   if (name === undefined) return
-  const mode = { containers: 'workloads: containers', kubernetes: 'controlPlane: upstream' }[name] ?? 'strict: true'
+  const mode =
+    { containers: 'workloads: containers', kubernetes: 'controlPlane: upstream' }[name] ??
+    `strict: ${choice.strict ?? true}`
   const setting = choice.checks ? name : mode
   const fix = `add --local; on a server, the pool's own spec decides, such as \`backend.embedded.${setting}\``
-  throw usageError(`${flagOf(name)} needs --local`, fix)
+  const flag = name === 'strict' && !choice.strict ? '--no-strict' : flagOf(name)
+  throw usageError(`${flag} needs --local`, fix)
 }

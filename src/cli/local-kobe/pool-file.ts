@@ -8,6 +8,7 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { API_VERSION, BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KobeError } from '../../client/errors.ts'
 import { type FieldPath, mappingAt, type ParsedFile, readUserFile } from '../../client/user-file.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
@@ -114,22 +115,23 @@ function specOf(source: ParsedFile, { storage, checks = {}, sizing, ...choice }:
     name,
     Array.isArray(value) ? [written[name] ?? [], value].flat() : value,
   ])
-  const embedded = {
-    storage,
-    ...written,
-    ...Object.fromEntries(flags),
-    ...chosenFields(choice),
-  }
+  const embedded = withStrictness({ storage, ...written, ...Object.fromEntries(flags), ...chosenFields(choice) }, choice)
   return {
     ...spec,
     ...(sizing ?? { scaling, schedule }),
     backend: { ...backend, type, embedded },
     cluster: {
-      version: embedded.controlPlane === 'upstream' ? DEFAULT_KUBERNETES : EMBEDDED_VERSION,
+      version: embedded['controlPlane'] === 'upstream' ? DEFAULT_KUBERNETES : EMBEDDED_VERSION,
       ...mappingAt(source, ['spec', 'cluster']),
       ...(choice.kubernetes && { version: choice.kubernetes }),
     },
   }
+}
+
+/** Applies `--no-strict` and the default of a job's Kobe. `strict: false` is never added, because that would roll a stored pool. */
+function withStrictness(embedded: Fields, { strict, strictByDefault }: PoolChoice): Fields {
+  if (strict === false) return embedded['strict'] ? omitUndefined({ ...embedded, strict: undefined }) : embedded
+  return strictByDefault && embedded['workloads'] !== 'containers' ? { strict: true, ...embedded } : embedded
 }
 
 /**

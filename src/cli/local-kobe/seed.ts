@@ -105,7 +105,10 @@ export interface CheckChoice {
 export interface PoolChoice {
   /** The path of a ClusterPool's manifest. */
   readonly poolFile?: string | undefined
+  /** True with `--strict`, and false with `--no-strict`. Both override a stored pool and a pool file. */
   readonly strict?: boolean | undefined
+  /** Whether a pool file that does not set `strict` gets it. That is for the Kobe of one job, where no stored pool could roll. */
+  readonly strictByDefault?: true | undefined
   readonly containers?: true | undefined
   /** The exact Kubernetes version of `--kubernetes`. Setting it implies `containers`. */
   readonly kubernetes?: string | undefined
@@ -154,7 +157,7 @@ export function firstPool({ namespace, storage, version, sizing, ...choice }: Fi
           isolation: 'process',
           storage,
           ...choice.checks,
-          ...chosenFields(choice),
+          ...chosenFields({ ...choice, strict: choice.strict ?? !choice.containers }),
         },
       },
       cluster: { version: choice.kubernetes ?? version },

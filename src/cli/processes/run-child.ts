@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { spawn } from 'cross-spawn'
 import { formatDuration } from '../../api/duration.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { processEnv } from '../../config.ts'
+import { processEnv, type Variables } from '../../config.ts'
 import type { CommandContext } from '../define-command.ts'
 import { type EndingSignal, SIGNALS_TO_FORCE } from '../interrupt.ts'
 import type { Output } from '../terminal/output.ts'
@@ -25,7 +25,8 @@ const POLL_MS = 100
 const MAX_TIMER_MS = 2 ** 31 - 1
 
 interface ChildOptions {
-  readonly variables: Readonly<Record<string, string>>
+  /** The changes to this process's environment. A variable whose value is undefined is removed. */
+  readonly variables: Variables
   readonly gracePeriodMs: number
   /** When this signal aborts, the command is stopped as if Kobe had received SIGTERM. */
   readonly stop?: AbortSignal

@@ -41,11 +41,11 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
   }, 600_000)
   afterAll(() => project.dispose())
 
-  test('ct passes a good chart, fails a broken one, and without --strict passes it with a warning', async () => {
+  test('ct passes a good chart, fails a broken one, and with --no-strict passes it with a warning', async () => {
     const blocks = blocksOf(GUIDE)
     const cleanUp = blocks.findIndex(({ heading }) => heading === 'Clean up')
     await follow(blocks.slice(0, cleanUp))
-    expect(await job('kobe with-lease --local -- ct install --charts shop')).toEqual({
+    expect(await job('kobe with-lease --local --no-strict -- ct install --charts shop')).toEqual({
       code: 0,
       output: expect.stringMatching(
         /kobe: warning: WouldNotStart: .*"shop-tls" not found \(Deployment shop-\w+\/shop\)/,
@@ -57,7 +57,7 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
   test('a local chart is in every member of a pool', () => follow(blocksOf('docs/guides/charts.md')))
 
   test('a command that succeeds fails if its last write makes a pod that cannot start', async () => {
-    expect(await job('kobe with-lease --local --strict -- kubectl create deployment web --image=nginx:')).toEqual({
+    expect(await job('kobe with-lease --local -- kubectl create deployment web --image=nginx:')).toEqual({
       code: 1,
       output: expect.stringMatching(
         /kobe: error: still waiting: .* \(Deployment default\/web\).*the command succeeded, but/s,

@@ -18,7 +18,8 @@ import { configuration, rule, startWebhookServer, VALIDATING, webhookAt } from '
 import { installPackage } from '../../support/harness/built-package.ts'
 import { followGuide } from '../../support/harness/follow-guide.ts'
 import { blocksOf, commandsIn } from '../../support/harness/manual.ts'
-import { eventually, NODE, ok, run, start } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, KUBECTL, NODE, ok, run, start } from '../../support/run.ts'
 import { startEnvironment } from './environment.ts'
 
 const PACKAGE = `"${NODE}" "${join(import.meta.dirname, 'package.fixture.ts')}"`
@@ -72,11 +73,11 @@ test('installs the stand-ins for an IDE and for Java, and removes them again', a
 })
 
 test("returns the command's exit code, and says that it started no server", async () => {
-  const result = await shell(`USE_EXISTING_CLUSTER=true kobe envtest sh -c 'echo $USE_EXISTING_CLUSTER; exit 7'`)
+  const result = await shell(`kobe envtest sh -c 'echo $USE_EXISTING_CLUSTER; exit 7'`)
   expect(result).toEqual({
     code: 7,
     stdout: 'false\n',
-    stderr: expect.stringMatching(/no test started an API server.*\n.*your current cluster/),
+    stderr: expect.stringMatching(/no test started an API server.*\n.*an existing cluster/),
   })
   expect((await shell('kobe envtest')).code).toBe(2)
 })
@@ -94,9 +95,21 @@ test('names an unsupported flag, and fails even if the suite passes', async () =
   })
 })
 
-test('with --require-server, fails a suite that passed without Kobe', async () => {
+test('fails a suite that passed without Kobe', async () => {
+  expect((await shell('kobe envtest true')).code).toBe(125)
   expect((await shell('kobe envtest --require-server true')).code).toBe(125)
-  expect((await shell('kobe envtest true')).code).toBe(0)
+  expect((await shell('kobe envtest --no-require-server true')).code).toBe(0)
+})
+
+test.runIf(needs('kubectl'))("reaches the caller's own cluster only with USE_EXISTING_CLUSTER", async () => {
+  await using own = await startEnvironment(await install())
+  const kubeconfig = join(project, 'own.kubeconfig')
+  writeFileSync(kubeconfig, own.kubeconfig)
+  const create = `KUBECONFIG=${kubeconfig} kobe envtest -- "${KUBECTL}" create configmap x`
+  expect(await shell(create)).toMatchObject({ code: 1, stderr: expect.stringContaining('127.0.0.1:1') })
+  expect(await shell(`USE_EXISTING_CLUSTER=true ${create}`)).toMatchObject({ code: 0, stdout: 'configmap/x created\n' })
+  const inPod = await shell('KUBERNETES_SERVICE_HOST=127.0.0.1 kobe envtest -- printenv KUBERNETES_SERVICE_HOST')
+  expect(inPod.stdout).toBe('')
 })
 
 test('accepts flags that ask for the defaults, and says what audit flags and all APIs lack', async () => {
@@ -106,7 +119,7 @@ test('accepts flags that ask for the defaults, and says what audit flags and all
     '--audit-log-path=audit.log --audit-log-maxage=0',
     '--enable-admission-plugins=OwnerReferencesPermissionEnforcement',
   ]
-  const { code, stderr } = await shell(`kobe envtest --require-server -- ${PACKAGE} ${flags.join(' ')}`)
+  const { code, stderr } = await shell(`kobe envtest -- ${PACKAGE} ${flags.join(' ')}`)
   expect([code, stderr]).toEqual([0, expect.stringMatching(/no audit log.*\n.*no alpha or beta API/)])
 })
 
@@ -142,7 +155,7 @@ test('servers end with a package that is killed, while the command goes on', asy
 test('the next run removes the folder of a killed one', async () => {
   await shell(`kobe envtest -- sh -c 'kill -KILL $PPID'`)
   expect(readdirSync(temporary).filter((name) => name.startsWith('kobe'))).toHaveLength(1)
-  expect((await shell('kobe envtest -- true')).code).toBe(0)
+  expect((await shell('kobe envtest --no-require-server -- true')).code).toBe(0)
   expect(readdirSync(temporary).filter((name) => name.startsWith('kobe'))).toEqual([])
 })
 

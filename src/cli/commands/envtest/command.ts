@@ -1,9 +1,9 @@
-import { rmSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { errorMessage } from '../../../base/error-message.ts'
 import { plural } from '../../../base/plural.ts'
 import { shellQuoted } from '../../../base/shell-quoted.ts'
-import { processEnv } from '../../../config.ts'
+import { processEnv, type Variables } from '../../../config.ts'
 import { LOG_FILE, type Setup } from '../../../embedded-kubernetes/envtest/setup.ts'
 import { foreignProgram, readReports, writeStandIns } from '../../../embedded-kubernetes/envtest/stand-ins.ts'
 import { type CommandContext, defineCommand, listOption, stringOption } from '../../define-command.ts'
@@ -21,8 +21,11 @@ export const envtestCommand = defineCommand({
     'KUBEBUILDER_ASSETS. Each envtest.Environment gets its own server, which ends with the test. As in envtest, no controllers run',
     'by default. No running Kobe is needed.',
     '',
-    'A server does not start with a flag that it cannot honour. kobe names the flag when the command has ended, and warns if no',
-    'server was started at all. With --require-server, that is an error.',
+    'A server does not start with a flag that it cannot honour. kobe names the flag when the command has ended. It also fails',
+    'if no server was started at all.',
+    '',
+    'The command gets a KUBECONFIG that leads to no cluster. Only with USE_EXISTING_CLUSTER=true does it keep yours, and the',
+    'suite then runs against your current cluster.',
   ].join('\n'),
   examples: [
     ['kobe envtest -- make test', "run an operator's suite"],
@@ -33,7 +36,8 @@ export const envtestCommand = defineCommand({
   options: [
     { flags: '--gc', description: 'collect garbage, and finish deleting namespaces' },
     { flags: '--workloads', description: 'implies --gc: simulate nodes, pods and their controllers' },
-    { flags: '--require-server', description: 'fail if no test started a server of Kobe' },
+    { flags: '--require-server', description: 'fail if no test started a server of Kobe (default, unless USE_EXISTING_CLUSTER is true)' },
+    { flags: '--no-require-server', description: 'only warn if no test started a server' },
     {
       flags: '--ignore-flag <name>',
       description: 'start although this flag of kube-apiserver or etcd is not supported',
@@ -59,11 +63,11 @@ export const envtestCommand = defineCommand({
       workloads: input.options.workloads === true,
       ignoredFlags: listOption(input, 'ignoreFlag').map((flag) => flag.replace(/^-+|=.*/g, '')),
     }
-    const needsServer = input.options.requireServer === true
-    if (folder && needsServer) throw usageError('--require-server needs a command', 'leave it out with --install')
+    const { requireServer } = input.options
+    if (folder && requireServer) throw usageError('--require-server needs a command', 'leave it out with --install')
     return await (folder
       ? install(context, resolve(context.cwd, folder), setup)
-      : runSuite(context, input.rest, setup, needsServer))
+      : runSuite(context, input.rest, setup, requireServer ?? !usesOwnCluster()))
   },
 })
 
@@ -99,11 +103,13 @@ async function runSuite(
   const { makeLocalFolder } = await import('../with-lease/local/local-folder.ts')
   const folder = resolve(await makeLocalFolder(context.output))
   try {
-    const variables = writingTo(folder, () => writeStandIns(folder, setup, processEnv()))
+    const standIns = writingTo(folder, () => writeStandIns(folder, setup, processEnv()))
+    const access = writingTo(folder, () => clusterAccess(context, folder))
     // Go's test cache ignores the environment variables that TestMain reads, so a test that passed on Kobe would count
     // as passed on the real binaries too, and the reverse. A unique GODEBUG setting prevents that: GODEBUG is always
     // part of the cache key, and Go ignores settings that it does not know.
-    variables['GODEBUG'] = [processEnv()['GODEBUG'], `kobe=${basename(folder)}`].filter(Boolean).join(',')
+    const GODEBUG = [processEnv()['GODEBUG'], `kobe=${basename(folder)}`].filter(Boolean).join(',')
+    const variables = { ...standIns, ...access, GODEBUG }
     const exitCode = await runChild(context, command, { variables, gracePeriodMs: DEFAULT_GRACE_PERIOD_MS })
     return conclude(context, folder, exitCode, needsServer)
   } finally {
@@ -112,10 +118,39 @@ async function runSuite(
   }
 }
 
+/** envtest compares the variable in the same way. */
+const usesOwnCluster = (): boolean => processEnv()['USE_EXISTING_CLUSTER']?.toLowerCase() === 'true'
+
+/** An empty kubeconfig is not enough, because clients then try the cluster of their pod, or a proxy on localhost:8080. */
+const NO_CLUSTER = {
+  apiVersion: 'v1',
+  kind: 'Config',
+  'current-context': 'kobe-envtest',
+  contexts: [{ name: 'kobe-envtest', context: { cluster: 'none', user: 'none' } }],
+  clusters: [{ name: 'none', cluster: { server: 'https://127.0.0.1:1' } }],
+  users: [{ name: 'none', user: { token: 'none' } }],
+}
+
+/** The variables through which clients in a pod, Helm, Ansible and Terraform find a cluster without `KUBECONFIG`. */
+const LEADS_TO_CLUSTER = /^(KUBERNETES_(SERVICE_.*|MASTER)|HELM_KUBE.*|K8S_AUTH_.*|KUBE_(CONFIG_PATHS?|CTX.*|HOST|TOKEN))$/
+
+/** Returns the variables that keep the command away from the caller's own cluster, unless the caller has asked for it. */
+function clusterAccess({ output }: CommandContext, folder: string): Variables {
+  if (usesOwnCluster()) {
+    output.note('kobe: USE_EXISTING_CLUSTER is true, so the tests run against your current cluster')
+    return { USE_EXISTING_CLUSTER: 'true' }
+  }
+  const file = join(folder, 'kubeconfig')
+  writeFileSync(file, JSON.stringify(NO_CLUSTER), { mode: 0o600 })
+  const unset = Object.keys(processEnv()).filter((name) => LEADS_TO_CLUSTER.test(name))
+  // Ansible ignores KUBECONFIG, and would otherwise read ~/.kube/config.
+  return { ...Object.fromEntries(unset.map((name) => [name, undefined])), KUBECONFIG: file, K8S_AUTH_KUBECONFIG: file }
+}
+
 const NOT_STARTED = {
   message: 'no test started an API server of Kobe',
-  why: 'no test reached envtest, or the suite used other binaries (Path, DownloadBinaryAssets) or your current cluster (UseExistingCluster, KUBECONFIG)',
-  fix: 'check that the command runs the suite, and leave those settings unset',
+  why: 'no test reached envtest, or the suite used other binaries (Path, DownloadBinaryAssets) or an existing cluster (UseExistingCluster, KUBECONFIG)',
+  fix: 'check that the command runs the suite, and leave those settings unset; if it needs no server, pass --no-require-server',
 }
 
 /** Prints what Kobe's stand-ins for kube-apiserver and etcd reported during the tests, and returns the exit code of `kobe envtest`. */
@@ -130,7 +165,7 @@ function conclude({ output, signal }: CommandContext, folder: string, exitCode: 
   const version = started[0]?.split(' ')[0]
   if (version)
     output.hint(`kobe: the tests used ${plural(started.length, 'API server')} with the API of Kubernetes ${version}`)
-  else if (refused.length + failed.length === 0 && !signal.aborted) output.note(errorLines(NOT_STARTED))
+  else if (refused.length + failed.length === 0 && !signal.aborted && (needsServer || !usesOwnCluster())) output.note(errorLines(NOT_STARTED))
   const isUnmet = refused.length > 0 || (needsServer && started.length === 0)
   return exitCode === 0 && isUnmet ? EXIT.withLease : exitCode
 }

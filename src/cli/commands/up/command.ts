@@ -62,6 +62,11 @@ export const upCommand = defineCommand({
     { flags: '--no-pool', description: 'do not create the default pool ci-small' },
     ...POOL_CHOICE_OPTIONS,
     {
+      flags: '--strict-by-default',
+      description: 'make the pool of --pool-file strict unless the file sets `strict`, as the GitHub Action does',
+      hidden: true,
+    },
+    {
       flags: '--simulate-nodes <count>',
       description: 'simulate nodes and workloads on the host API, to try node operations (default: none)',
     },
@@ -96,7 +101,8 @@ export const upCommand = defineCommand({
  */
 function foregroundFlags({ options: { detach, output, quiet, ...options } }: CommandInput): string[] {
   return Object.entries(options).flatMap(([name, value]) => {
-    if (name === 'pool') return value === false ? ['--no-pool'] : []
+    if (value === false) return [flagOf(name).replace('--', '--no-')]
+    if (name === 'pool') return []
     return [value === true ? flagOf(name) : `${flagOf(name)}=${value}`]
   })
 }
@@ -118,6 +124,7 @@ export function upOptions(context: CommandContext, input: CommandInput) {
     cancelOperations: input.options.cancelOperations === true,
     firstPool: input.options.pool !== false,
     ...poolChoice(context, input),
+    ...(input.options.strictByDefault && { strictByDefault: true as const }),
     namespace: context.env.namespace,
     logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),
     ...omitUndefined<Pick<UpOptions, 'syncImage' | 'keepExpiredMs'>>({

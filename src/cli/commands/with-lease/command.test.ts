@@ -37,6 +37,8 @@ test.each([
   ['-- sh job.sh', 125, 'kobe with-lease <pool> -- <command>'],
   ['ci --tll 5m -- sh job.sh', 2, "unknown option '--tll'"],
   ['ci --strict -- sh job.sh', 2, '--strict needs --local'],
+  ['ci --no-strict -- sh job.sh', 2, '--no-strict needs --local'],
+  ['--local --no-strict --fail-on-references -- sh job.sh', 2, 'only a strict cluster checks references'],
   ['--local --ignore-network-policies -- sh job.sh', 2, 'needs --containers or --kubernetes'],
   ['--local --target other -- sh job.sh', 2, '--local and --target cannot be used together'],
   ['--local --keep-on-failure 5m -- sh job.sh', 2, 'use --report-dir instead'],

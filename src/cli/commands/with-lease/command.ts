@@ -47,7 +47,7 @@ export const withLeaseCommand = defineCommand({
   examples: [
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
     ['kobe with-lease --local -- kubectl get nodes', 'without a running Kobe'],
-    ['kobe with-lease --local --strict -- helm install shop ./shop --wait', 'test a chart'],
+    ['kobe with-lease --local -- helm install shop ./shop --wait', 'test a chart'],
     ['kobe with-lease --local --kubernetes 1.34 --load shop:dev -- make e2e', 'run an image that you have built'],
     [
       "kobe with-lease ci-small --ttl 30m -- sh -c 'kubectl apply -f . && ./test.sh'",
@@ -120,7 +120,7 @@ export const withLeaseCommand = defineCommand({
   },
 })
 
-function parseFlags(input: CommandInput, { strict }: PoolChoice) {
+function parseFlags(input: CommandInput, choice: PoolChoice) {
   const request = requestOptions(input)
   const receiptFile = stringOption(input, 'receipt')
   const keep = durationText(input, 'keepOnFailure')
@@ -134,7 +134,7 @@ function parseFlags(input: CommandInput, { strict }: PoolChoice) {
     onFailure: {
       keep,
       dir: stringOption(input, 'reportDir'),
-      strict,
+      strict: choice.strict ?? (isDefaultLocalPool(input, choice) || undefined),
       failOnNoEffect: input.options.failOnNoEffect === true,
     },
     verified: request.verified || receiptFile !== undefined,
@@ -148,6 +148,9 @@ function parseFlags(input: CommandInput, { strict }: PoolChoice) {
     waitTimeoutMs: durationOption(input, 'waitTimeout'),
   }
 }
+
+const isDefaultLocalPool = ({ options }: CommandInput, { containers, poolFile }: PoolChoice): boolean =>
+  options.local === true && !containers && poolFile === undefined
 
 type Flags = ReturnType<typeof parseFlags> & {
   readonly openFile: OpenFile | undefined

@@ -12,7 +12,7 @@ interface FailureOptions {
   /** How long to keep the cluster after a failure (`--keep-on-failure`). */
   readonly keep: string | undefined
   readonly gracePeriodMs: number
-  /** True with `--strict`. If it is undefined, the cluster may still be strict because of its pool, and has to be asked. */
+  /** Whether the options make the cluster strict. If it is undefined, the cluster's pool decides, and the cluster has to be asked. */
   readonly strict: boolean | undefined
   readonly failOnNoEffect: boolean
 }

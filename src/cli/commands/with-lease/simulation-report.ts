@@ -192,7 +192,7 @@ function printReport(report: SimulationReport, { fail, warn, inform }: Levels, t
   const others = waiting.filter(({ cannotStart }) => !cannotStart)
   for (const line of [...describeWaiting(others, told), ...describe(passed, told)]) warn(line)
   if (passed.some(({ reason }) => reason === WOULD_NOT_START))
-    warn('on Kubernetes this would not start; in strict mode (--strict) it does not start here either')
+    warn('on Kubernetes this would not start; on a strict cluster it does not start here either, and fails the job')
   if (isIncomplete) warn('the cluster was still changing, so not every pod was checked; let the job wait for its pods')
   for (const line of [...describeGuesses(passed), ...describeCounts(report), ...describeSkips(report)]) inform(line)
   const level = report.failOnReferences ? fail : warn

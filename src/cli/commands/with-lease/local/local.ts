@@ -104,6 +104,7 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
     namespace,
     storage: 'memory',
     sizing: containers ? { ...ON_DEMAND, queueTimeout: CONTAINER_QUEUE_TIMEOUT } : ON_DEMAND,
+    strictByDefault: true,
     ...choice,
   } as const
   const pool = firstPool({ ...placement, version: EMBEDDED_VERSION })
