@@ -181,8 +181,8 @@ networkPolicy:
   egress: []
 
 metrics:
-  # /metrics requires the key `token` of the Secret kobe-metrics, which you create. The ServiceMonitor sends it.
-  auth: false
+  # /metrics requires the key `token` of the Secret kobe-metrics, which Kobe creates if it is missing. The ServiceMonitor sends it.
+  auth: true
 
 serviceMonitor:
   # Needs the Prometheus Operator.

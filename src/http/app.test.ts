@@ -82,9 +82,9 @@ describe('GET /v1/status', () => {
   })
 })
 
-describe('GET /metrics with --metrics-auth', () => {
+describe('GET /metrics on a listener that closes it', () => {
   it('takes only the token in the Secret kobe-metrics, and is closed without one', async () => {
-    await using closed = await createHttpWorld({ deps: { metricsAuth: true } })
+    await using closed = await createHttpWorld({ deps: { needsMetricsToken: () => true } })
     const scrape = async (authorization: string) =>
       (await closed.call('GET', '/metrics', undefined, { authorization })).status
     expect([await scrape(''), await scrape('Bearer ')]).toEqual([401, 401])

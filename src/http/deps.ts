@@ -180,8 +180,8 @@ export interface HttpDeps {
   /** Names the status fields that an outdated CRD drops, if any. */
   readonly crdProblem?: () => Promise<string | undefined>
   readonly onStatusPruned?: (error: StatusPrunedError) => void
-  /** If true, `/metrics` requires the token in the Secret `kobe-metrics`. By default anybody may read it. */
-  readonly metricsAuth?: boolean
+  /** Reports whether a scrape of `/metrics` that arrives at this port needs the token in the Secret `kobe-metrics`. */
+  readonly needsMetricsToken?: (port: number | undefined) => boolean
   readonly limits?: Partial<HttpLimits>
   /** Calls the listener with a cluster's key whenever its nodes may have changed. Returns the unsubscribe function. */
   readonly onNodesChange?: (listener: (cluster: string) => void) => () => void

@@ -33,6 +33,7 @@ import { createControllerDeps, runControllers, saveHistory } from './controllers
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { examineInstallation } from './doctor/examine-installation.ts'
 import { readHostFeatures } from './host-features.ts'
+import { closesMetrics, keepMetricsToken } from './metrics-token.ts'
 import { readPage } from './read-page.ts'
 import { hasReplicaExited, watchPodDeletion } from './replica-identity.ts'
 import { tailoredCrds } from './tailored-crds.ts'
@@ -61,7 +62,7 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions, Pick<H
   readonly charts?: ChartSettings | undefined
   /** The Node this process runs on; it is rolled last. */
   readonly ownNode?: string
-  /** Whether `/metrics` requires the token in the Secret `kobe-metrics`. */
+  /** Whether `/metrics` requires the token in the Secret `kobe-metrics`. By default, it does unless it is served on loopback. */
   readonly metricsAuth?: boolean
   /** Overrides for the default limits of the HTTP API. */
   readonly limits?: Partial<HttpLimits>
@@ -213,7 +214,8 @@ async function lead(
           role.isLeader = true
           deps.metrics.leading.set(1)
           await options.onLeading?.()
-          await Promise.all([runControllers(term, leading), sweepAdmissionRecords(term, namespace, leading)])
+          const token = closesMetrics(options) && keepMetricsToken(term, namespace, leading)
+          await Promise.all([runControllers(term, leading), sweepAdmissionRecords(term, namespace, leading), token])
           deps.metrics.clearPoolGauges()
         },
         onStopped: (reason) => {
@@ -252,6 +254,7 @@ async function serve(
   let { tls } = options
   const { caches, backends, random } = deps
   let publicUrl = options.publicUrl?.replace(/\/+$/, '')
+  let plainPort: number | undefined
   const app = createApp(
     omitUndefined({
       client,
@@ -278,7 +281,7 @@ async function serve(
       loginLinks: options.loginLinks,
       readPage,
       onNodesChange: deps.sessions.on,
-      metricsAuth: options.metricsAuth,
+      needsMetricsToken: (port) => options.metricsAuth ?? (closesMetrics(options) && port !== plainPort),
       observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
       observeEdit: (pool, configs) => observeApplied(deps, SEES_ALL, pool, appliedTemplate(deps, pool, configs)),
       createSyntaxCheck,
@@ -295,6 +298,7 @@ async function serve(
     http: { host: '127.0.0.1', port: listen.httpPort },
   })
   publicUrl ??= running.httpsUrl
+  plainPort = Number(URL.parse(running.httpUrl ?? '')?.port)
   const setTls = (next: ServingTls): void => {
     running.setTls(next)
     tls = next

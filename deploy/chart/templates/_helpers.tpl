@@ -75,3 +75,8 @@ securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- define "kobe.withTraefik" -}}
 {{ if and .Values.ingress.enabled (.Capabilities.APIVersions.Has "traefik.io/v1alpha1/ServersTransport") }}true{{ end }}
 {{- end }}
+
+{{/* Is not empty if anybody may read /metrics. `helm upgrade --reuse-values` leaves out values that the previous chart lacked. */}}
+{{- define "kobe.metricsAreOpen" -}}
+{{- if eq (toString (.Values.metrics).auth) "false" }}true{{ end }}
+{{- end }}

@@ -63,10 +63,7 @@ spec:
             {{- else if ne .Values.tls.source "kobe" }}
             - {{ print "--tls-secret=" (include "kobe.tlsSecret" .) | quote }}
             {{- end }}
-            {{- /* `helm upgrade --reuse-values` leaves out values that the previous chart lacked. */}}
-            {{- if (.Values.metrics).auth }}
-            - --metrics-auth
-            {{- end }}
+            - {{ include "kobe.metricsAreOpen" . | empty | ternary "--metrics-auth" "--no-metrics-auth" }}
             {{- with include "kobe.clientNamespaces" . }}
             - --client-namespaces={{ . }}
             {{- end }}

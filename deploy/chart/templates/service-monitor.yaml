@@ -13,7 +13,7 @@ spec:
       scheme: https
       path: /metrics
       interval: {{ quote .Values.serviceMonitor.interval }}
-      {{- if (.Values.metrics).auth }}
+      {{- if not (include "kobe.metricsAreOpen" .) }}
       authorization:
         credentials: {name: kobe-metrics, key: token}
       {{- end }}

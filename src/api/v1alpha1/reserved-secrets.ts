@@ -7,7 +7,7 @@ import { CLUSTER_NAME_LABEL } from '../cluster-api.ts'
 import type { AccessPolicy } from './access-policy.ts'
 import { Label, OPERATOR_NAME } from './labels.ts'
 
-/** The Secret with the token for the metrics endpoint. With `--metrics-auth`, a scrape must send the value of its key `token`. */
+/** The Secret with the token for the metrics endpoint. A scrape sends the value of its key `token`. */
 export const METRICS_SECRET = 'kobe-metrics'
 
 const OPERATOR_SECRETS = ['kobe-ca', 'kobe-ingress-tls', 'kobe-admin', 'kobe-local-admin', METRICS_SECRET]

@@ -25,7 +25,8 @@ export const LISTENER_OPTIONS: readonly OptionDefinition[] = [
       'PEM CA to put in kubeconfigs (default: the self-issued CA; with --tls-cert, clients use their system CAs)',
     complete: 'file',
   },
-  { flags: '--metrics-auth', description: 'require the token in the Secret kobe-metrics for /metrics' },
+  { flags: '--metrics-auth', description: 'require the token in the Secret kobe-metrics for /metrics (default, except on loopback)' },
+  { flags: '--no-metrics-auth', description: 'let anybody read /metrics' },
 ]
 
 export function listenerOptions({ cwd, output }: CommandContext, input: CommandInput): ListenerOptions {
@@ -40,7 +41,7 @@ export function listenerOptions({ cwd, output }: CommandContext, input: CommandI
   if (publicUrl?.startsWith('http:'))
     output.note('kobe: kubectl sends no token to an http:// server; use https:// in --public-url')
   const listen = stringOption(input, 'listen') ?? '127.0.0.1'
-  const metricsAuth = input.options.metricsAuth === true || undefined
+  const { metricsAuth } = input.options
   return omitUndefined({ listen, publicUrl, tlsCert, tlsKey, tlsCa, metricsAuth })
 }
 

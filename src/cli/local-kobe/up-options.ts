@@ -71,6 +71,7 @@ export function servingFlags({
   }
   return Object.entries(given).flatMap(([name, value]) => {
     if (value === undefined) return []
+    if (value === false) return flagOf(name).replace('--', '--no-')
     return value === true ? flagOf(name) : `${flagOf(name)}=${value}`
   })
 }

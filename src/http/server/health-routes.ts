@@ -1,4 +1,4 @@
-/** Serves the liveness and readiness probes, which need no credential, and `/metrics`, which needs one only with `--metrics-auth`. */
+/** Serves the liveness and readiness probes, which need no credential, and `/metrics`, which has a token of its own. */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
@@ -42,7 +42,7 @@ const METRICS_SCHEMA = {
     200: text('Metrics.'),
     ...errorResponses('unauthorized'),
   }),
-  description: 'This route needs no token, unless the operator runs with `--metrics-auth`.',
+  description: 'Unless Kobe serves it only on loopback, this route needs the token in the Secret `kobe-metrics`.',
 }
 
 export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
@@ -76,7 +76,7 @@ export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
     },
   )
   app.get('/metrics', { schema: METRICS_SCHEMA }, async (request, reply) => {
-    if (deps.metricsAuth === true) requireMetricsToken(services, request)
+    if (deps.needsMetricsToken?.(request.socket.localPort)) requireMetricsToken(services, request)
     // A label may hold a name that a user has chosen, and the library escapes only quotes and line feeds.
     return reply.type(deps.registry.contentType).send(printableLines(await deps.registry.metrics()))
   })

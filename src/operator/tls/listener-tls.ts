@@ -19,7 +19,7 @@ export interface ListenerOptions {
   readonly tlsCert?: string
   readonly tlsKey?: string
   readonly tlsCa?: string
-  /** Whether `/metrics` requires a token. */
+  /** Whether `/metrics` requires a token. If it is absent, the listener's address decides. */
   readonly metricsAuth?: boolean
 }
 
