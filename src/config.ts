@@ -43,6 +43,8 @@ export interface Environment {
   readonly syncImage?: string
   /** `KOBE_SYNC_ARCH`: the CPU architecture of the nodes that can run the image in `KOBE_SYNC_IMAGE`. */
   readonly syncArch?: string
+  /** `KOBE_ALLOW_UNISOLATED`: whether vkobe pools lease on a host that does not enforce NetworkPolicies. */
+  readonly allowsUnisolated?: true
   /** `KOBE_NODE_NAME`: the Node this process runs on (downward API, `spec.nodeName`). Node operations handle it last. */
   readonly nodeName?: string
   /** `KOBE_STATE_DIR`, default `.kobe` in the working directory. */
@@ -87,6 +89,7 @@ export function readEnvironment(env: Variables): Environment {
     ...optional('githubEnv', env['GITHUB_ENV']),
     ...optional('syncImage', env['KOBE_SYNC_IMAGE']),
     ...optional('syncArch', env['KOBE_SYNC_ARCH']),
+    ...(env['KOBE_ALLOW_UNISOLATED'] === 'true' && { allowsUnisolated: true }),
     ...optional('nodeName', env['KOBE_NODE_NAME']),
     stateDir: env['KOBE_STATE_DIR'] || '.kobe',
     inCluster: Boolean(env['KUBERNETES_SERVICE_HOST']),

@@ -109,6 +109,8 @@ vkobe:
   enabled: false
   # KOBE_SYNC_IMAGE, with its tag. Default: the operator's image, so each upgrade replaces the idle vkobe members.
   syncImage: ""
+  # Lets all vkobe pools lease although the host does not enforce NetworkPolicies. Guests can then reach every pod and node.
+  allowUnisolated: false
   # For pools with backend.vkobe.ingress: the right to manage Ingresses in the namespaces of their guests.
   ingress: false
   # For pools with backend.vkobe.ingress.gateway, instead: the right to manage HTTPRoutes there.

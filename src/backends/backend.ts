@@ -5,6 +5,7 @@
  * therefore be idempotent. Every backend, including the fake one, is tested with the suite in
  * `test/contract/backend-contract.ts`.
  */
+import type { IsolationStatus } from '../api/v1alpha1/pool-status.ts'
 import type { DraftObject, ResourceType } from '../api/resource.ts'
 import type { ManifestEntry } from '../api/v1alpha1/cluster-instance.ts'
 import type { Backend as BackendSpec, ClusterTemplate, Resources } from '../api/v1alpha1/cluster-pool.ts'
@@ -146,6 +147,8 @@ export interface BackendCapabilities {
   readonly maxConcurrentCreates: number
   /** True if members with this spec cannot be forked or saved as snapshots, although the backend supports that with other settings. */
   readonly cannotBeCopied?: boolean
+  /** True if the operator's owner accepts members that the host does not isolate, for all pools of this backend. */
+  readonly allowsUnisolated?: boolean
   /** The words that complete the message "backend x has no snapshots ...". They are given if another setting would enable snapshots. */
   readonly whyNoSnapshots?: string
 }
@@ -185,6 +188,8 @@ export interface Backend {
    * A backend with `supportsVerifiedDestroy` must implement this method.
    */
   inspect?(target: MemberTarget): Promise<Inspection>
+  /** Tries a connection that the NetworkPolicies of a Ready member forbid, and reports whether the host has blocked it. */
+  checkIsolation?(target: MemberTarget): Promise<IsolationStatus>
   /** The backend's support for snapshots. If it is absent, a pool with `spec.snapshot` builds each member from scratch and reports that. */
   readonly snapshots?: Snapshots
   /**

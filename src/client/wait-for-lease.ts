@@ -6,6 +6,8 @@ import { ignoreError, KobeError } from './errors.ts'
 import { poll } from './poll.ts'
 import { ATTEMPT_TIMEOUT_MS } from './retry.ts'
 
+const ISOLATION_ADVICE = "ask the pool's owner to make the host enforce NetworkPolicies, or to set allowUnisolated"
+
 /** A bound lease with its kubeconfig. */
 export type UsableLease = LeaseDetail & { readonly kubeconfig: string }
 
@@ -105,6 +107,7 @@ const ADVICE_BY_REASON: Readonly<Record<string, string>> = {
   AddonNotStarted:
     'fix the addon that does not start, since waiting longer will not help; `kobe explain pool` shows the details',
   UpgradeFloor: "raise the pool's maxClusters, lower its upgradePolicy.minReadyDuringUpgrade, or leave out --fresh",
+  NotIsolated: ISOLATION_ADVICE,
   HostFull: 'make room on the host, or allow a longer wait',
   Quarantined: 'release the quarantined members, which `kobe quarantine list` shows',
   QuotaReached: 'release one of your leases, or allow a longer wait',
@@ -188,6 +191,7 @@ export function stalledPoolError(
 const ADVICE_BY_STALL: Readonly<Record<string, string>> = {
   FloorNeverSatisfied: "change the pool's upgradePolicy or maxClusters as described; the upgrade then goes on",
   CrdOutdated: "apply deploy/crds of the operator's release",
+  NotIsolated: ISOLATION_ADVICE,
   RecyclingStuck: 'fix what keeps those members from being removed, or raise maxClusters',
 }
 

@@ -53,6 +53,8 @@ export interface BackendContext extends ProviderContext {
   readonly syncImage?: string | undefined
   /** The CPU architecture of the nodes that can run the syncer's image, from `KOBE_SYNC_ARCH`. */
   readonly syncArch?: string | undefined
+  /** Whether vkobe pools lease on a host that does not enforce NetworkPolicies, from `KOBE_ALLOW_UNISOLATED`. */
+  readonly allowsUnisolated?: boolean | undefined
   readonly ownPod?: OwnPod | undefined
   readonly velero?: VeleroSettings | undefined
 }

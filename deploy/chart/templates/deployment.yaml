@@ -77,6 +77,10 @@ spec:
             {{- if (.Values.vkobe).enabled }}
             - name: KOBE_SYNC_IMAGE
               value: {{ .Values.vkobe.syncImage | default (include "kobe.image" .) | quote }}
+            {{- if .Values.vkobe.allowUnisolated }}
+            - name: KOBE_ALLOW_UNISOLATED
+              value: "true"
+            {{- end }}
             {{- with get (default dict .Values.nodeSelector) "kubernetes.io/arch" }}
             - name: KOBE_SYNC_ARCH
               value: {{ quote . }}

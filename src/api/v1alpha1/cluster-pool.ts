@@ -1,7 +1,7 @@
 /** Defines the ClusterPool kind, which keeps identical clusters ready to be leased. */
 
 import type { Static } from '@sinclair/typebox'
-import { count, defaulted, duration, object, optional, withRules } from '../field.ts'
+import { flag, count, defaulted, duration, object, optional, withRules } from '../field.ts'
 import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'
@@ -59,6 +59,11 @@ const PoolSpecSchema = object('Desired state of the pool.', {
     count(
       'Maximum number of clusters that one team holds at a time. Further requests of that team wait in the queue. Default: no limit.',
       { minimum: 1 },
+    ),
+  ),
+  allowUnisolated: optional(
+    flag(
+      'If true, a `vkobe` pool leases its clusters although the host does not enforce NetworkPolicies. Their pods can then reach every pod and node of the host.',
     ),
   ),
   // The default spells out `type`, because the API server checks it against the block's CEL rules before it applies nested defaults.

@@ -86,6 +86,18 @@ const FallbackStatusSchema = object(
   },
 )
 
+const IsolationStatusSchema = object(
+  "What Kobe has seen of the host's NetworkPolicies. A `vkobe` pool leases only in the states `Enforced` and `Accepted`.",
+  {
+    state: choice(
+      ['Enforced', 'NotEnforced', 'Unknown', 'Accepted'],
+      "Whether the host has blocked a connection that a member's policies forbid. `Accepted` means that `allowUnisolated` is set.",
+    ),
+    message: optional(text('The connection that Kobe has tried, unless it was blocked.')),
+  },
+)
+export type IsolationStatus = Static<typeof IsolationStatusSchema>
+
 const SnapshotStatusSchema = object('The snapshot that members are restored from, and the time that it saves.', {
   message: text('Human-readable status.'),
   savedAt: optional(timestamp('When the snapshot in `goldenBackup` was saved.')),
@@ -169,6 +181,7 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
     ),
   ),
   fallback: optional(FallbackStatusSchema),
+  isolation: optional(IsolationStatusSchema),
   revision: optional(count('Number of the current revision.')),
   revisions: optional(list("The pool's revisions (versions of its template), oldest first.", RevisionSchema)),
   trial: optional(TrialSchema),

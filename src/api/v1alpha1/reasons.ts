@@ -101,6 +101,10 @@ export const Reason = {
   SurgeSurplus: 'SurgeSurplus',
   /** Destroying a member has taken longer than `creatingTimeout`. */
   RecyclingStuck: 'RecyclingStuck',
+  /** A vkobe pool leases no member yet, because Kobe has not seen the host enforce NetworkPolicies. */
+  CheckingIsolation: 'CheckingIsolation',
+  /** A vkobe pool leases no member, because the host does not enforce NetworkPolicies, or Kobe cannot find out if it does. */
+  NotIsolated: 'NotIsolated',
 
   // Snapshots of a pool
   /** A golden member, which exists only to become the pool's snapshot, is being set up and saved. */

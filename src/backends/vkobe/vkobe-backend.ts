@@ -2,6 +2,7 @@
  * Implements the backend `vkobe`. Each member is one unprivileged pod with a control plane (upstream or embedded) and
  * the syncer, which runs the guest cluster's pods on the host.
  */
+import { checkIsolation } from './check-isolation.ts'
 import { SERVICE_ACCOUNTS } from '../../api/builtin/core.ts'
 import { NODES } from '../../api/builtin/node.ts'
 import { PODS } from '../../api/builtin/pod.ts'
@@ -37,6 +38,8 @@ interface VkobeBackendOptions extends HostBackendOptions {
   readonly syncImage?: string | undefined
   /** The CPU architecture of the syncer's image, from `KOBE_SYNC_ARCH`. */
   readonly syncArch?: string | undefined
+  /** Whether all pools lease on a host that does not enforce NetworkPolicies, from `KOBE_ALLOW_UNISOLATED`. */
+  readonly allowsUnisolated?: boolean | undefined
   readonly velero?: { readonly namespace: string } | undefined
 }
 
@@ -67,6 +70,7 @@ const DRIVER: Omit<HostDriver, 'provision' | 'unsupported'> = {
     return (await lostWhileStarting(member)) ?? (await guestNamespaceLoss(member))
   },
   reportedProblem,
+  checkIsolation,
   findOutside: async (member) => (await findGuestObjects(member)).map(entryOf),
   removeOutside: async (member) => [
     ...(await removeCiliumPolicy(member)),
@@ -76,7 +80,7 @@ const DRIVER: Omit<HostDriver, 'provision' | 'unsupported'> = {
 }
 
 export function createVkobeBackend(options: VkobeBackendOptions): Backend {
-  const { syncImage = '', syncArch, velero } = options
+  const { syncImage = '', syncArch, velero, allowsUnisolated = false } = options
   const installation = {
     syncImage,
     syncArch,
@@ -85,6 +89,7 @@ export function createVkobeBackend(options: VkobeBackendOptions): Backend {
   }
   const driver: HostDriver = {
     ...DRIVER,
+    capabilities: (spec) => ({ ...DRIVER.capabilities(spec), allowsUnisolated }),
     unsupported: (template) => [...(syncImage === '' ? [NOT_ENABLED] : []), ...unsupportedSettings(template)],
     provision: (member) => provision(member, installation),
   }

@@ -1,5 +1,6 @@
 /** The pool controller: its event sources and its reconcile function. */
 
+import { IsolationChecks } from './isolation-checks.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../api/resource.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -34,6 +35,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
   for (const invariant of CHECKED_INVARIANTS) deps.metrics.invariantViolations.inc({ invariant }, 0)
   const failingAddons = createFailingAddonGauge(deps.metrics)
   const tally = new LeaseTally()
+  const isolation = new IsolationChecks(deps, (key) => controller.enqueue(key))
   const nextPass = new Map<string, number>()
   const controller = createController(deps, {
     name: 'pool',
@@ -55,6 +57,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
       deps.createRefusals.delete(key)
       deps.storeRefusals.delete(key)
       tally.forget(key)
+      isolation.forget(key)
       await deps.metrics.forgetPool(splitKey(key).name)
     },
   })
@@ -77,7 +80,8 @@ export function createPoolController(deps: ControllerDeps): Controller {
     if (observed === undefined) return {}
     const now = deps.clock.now()
     const reports = tally.of(key)
-    const plan = planPool({ ...observed, reports, forecast: deps.forecasts.of(pool) }, now)
+    const check = isolation.follow(observed)
+    const plan = planPool({ ...observed, reports, forecast: deps.forecasts.of(pool), isolation: check.result }, now)
     observePoolMetrics(deps.metrics, observed.pool, plan.status)
     failingAddons.observe(observed, now)
     checkInvariants(deps, observed, plan.status)
@@ -89,7 +93,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     const poll = [...pool.spec.addons, ...observed.pool.spec.addons].some((addon) => localPathsOf(addon).length > 0)
       ? CHART_POLL_MS
       : undefined
-    return { requeueAfterMs: earliest(plan.requeueAfterMs, wait, poll) }
+    return { requeueAfterMs: earliest(plan.requeueAfterMs, wait, poll, check.waitMs) }
   }
 
   return controller

@@ -28,6 +28,7 @@ const ROUTINE: ReadonlySet<string> = new Set([
   Reason.AllLeased,
   Reason.AtCeiling,
   Reason.Bootstrapping,
+  Reason.CheckingIsolation,
   Reason.CreatesLimited,
   Reason.GateNotReady,
   Reason.Pinned,

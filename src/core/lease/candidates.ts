@@ -4,6 +4,7 @@
  * template, unless its addons have yet to start. Among equals, the oldest goes first.
  */
 
+import { awaitsIsolation } from '../pool/isolation.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -61,11 +62,12 @@ const compareText = (left: string, right: string): number => (left === right ? 0
 
 /**
  * Returns the instance as a candidate for leases. It returns undefined if the instance is not free, lacks a field that
- * a binding records, or belongs to a revision that was undone or is waiting during a pause.
+ * a binding records, belongs to a revision that was undone or is waiting during a pause, or may not be isolated.
  */
 export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candidate | undefined {
   const { metadata, status } = instance
   if (!isFree(instance) || !isBindable(pool, instance) || whyWithdrawn(pool.status, status)) return undefined
+  if (awaitsIsolation(pool, instance)) return undefined
   return {
     instance,
     uid: metadata.uid,
@@ -153,5 +155,6 @@ export const candidateInputs = memoize((pool: ClusterPool): string => {
     pausedHash(pool),
     whyTemplateUnknown(pool),
     withdrawn,
+    pool.status?.isolation?.state,
   ].join()
 })

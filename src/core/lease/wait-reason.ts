@@ -9,7 +9,7 @@ import { plural } from '../../base/plural.ts'
 import { teamNameOf } from '../access/owner.ts'
 import { sizeFields } from '../pool/limiting-setting.ts'
 import { type Bucket, type Member, placesOf } from '../pool/member.ts'
-import { ceilingField, optionsInForce, type PoolOptions } from '../pool/resolve-options.ts'
+import { ceilingField, noPlace, optionsInForce, type PoolOptions } from '../pool/resolve-options.ts'
 import { whyWithdrawn } from '../pool/revisions/history.ts'
 import { acceptsStale } from './candidates.ts'
 import { pausedHash, whyNoneIsFresh } from './current-template.ts'
@@ -34,6 +34,7 @@ const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   quotaReached,
   teamLimit,
   awaitingResume,
+  notIsolated,
   fallingBack,
   provisioning,
   stalled,
@@ -96,6 +97,12 @@ function teamLimit({ observed: { lease }, pool, queue }: WaitContext): LeaseCaus
 function awaitingResume({ pool, observed }: WaitContext): LeaseCause | undefined {
   const why = observed.lease.spec.allowStale ? undefined : whyNoneIsFresh(pool)
   return why === undefined ? undefined : { reason: Reason.Paused, message: `no fresh member is made: ${why}` }
+}
+
+function notIsolated({ pool }: WaitContext): LeaseCause | undefined {
+  const { reason, message = '' } = findCondition(pool.status?.conditions, ConditionType.Available) ?? {}
+  if (reason === Reason.CheckingIsolation) return { reason: Reason.Warming, message }
+  return reason === Reason.NotIsolated ? { reason, message } : undefined
 }
 
 /**
@@ -187,6 +194,7 @@ function stalled({ pool }: WaitContext): LeaseCause | undefined {
 function atCeiling(context: WaitContext): LeaseCause | undefined {
   const { members, options, pool } = context
   if (placesOf(members, options.ceiling) < options.ceiling) return undefined
+  if (options.ceiling === 0) return { reason: Reason.Paused, message: noPlace(pool.spec) }
   const limit = `the pool is at its limit of ${options.ceiling}`
   const leased = inBucket(context, 'leased').length
   if (leased >= options.ceiling)

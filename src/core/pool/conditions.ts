@@ -5,6 +5,7 @@
  * intervene.
  */
 
+import { unisolatedPool } from './isolation.ts'
 import type { PoolStatus, UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { PoolPhase } from '../../api/v1alpha1/phases.ts'
@@ -74,7 +75,7 @@ function readyFinding({ facts, notice, phase, upgrade }: ConditionContext): Find
   if (phase === PoolPhase.Failing)
     return no(Reason.Failing, `${notice?.message ?? facts.failures.lastReason}; ${counts}`)
   if (usable < wanted) return no(whyShort(facts, phase), counts)
-  const unproven = unprovenPool(facts)
+  const unproven = unisolatedPool(facts) ?? unprovenPool(facts)
   if (unproven !== undefined) return { status: 'False', reason: unproven.reason, message: unproven.message }
   return phase === PoolPhase.Idle
     ? yes(Reason.Idle, 'scaled to zero; the next lease creates a member')
@@ -88,6 +89,8 @@ function whyShort(facts: PoolFacts, phase: PoolPhase): Reason {
 
 function availableFinding({ facts, notice, phase }: ConditionContext): Finding {
   const { by, failures } = facts
+  const held = unisolatedPool(facts)
+  if (held !== undefined) return { status: 'False', reason: held.reason, message: held.message }
   if (by.ready.length > 0) return yes(Reason.Ready, `${plural(by.ready.length, 'member')} can be leased now`)
   const why: Partial<Record<PoolPhase, Finding>> = {
     [PoolPhase.Quarantined]: no(Reason.Quarantined, 'no member is free, and quarantined ones count against the limit'),
@@ -164,7 +167,7 @@ function reconcilingFinding({ facts, planned, phase, upgrade }: ConditionContext
   const wanted = healthyAt(facts, false)
   return usable < wanted
     ? yes(Reason.ScalingUp, `${usable} of ${plural(wanted, 'member')} Ready or leased`)
-    : asFinding(unprovenPool(facts))
+    : asFinding(unisolatedPool(facts) ?? unprovenPool(facts))
 }
 
 function whatIsLeft(facts: PoolFacts, { remaining }: UpgradeStatus): string {

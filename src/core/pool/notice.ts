@@ -4,6 +4,8 @@
  * first entry of `CAUSES` that applies is used.
  */
 
+import { noPlace } from './resolve-options.ts'
+import { stalledByHost, unisolatedPool } from './isolation.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
@@ -32,6 +34,7 @@ const CAUSES: readonly CauseFinder[] = [
   outdatedCrd,
   deleting,
   cannotCreate,
+  unisolatedPool,
   backendProblem,
   creationFailures,
   addonNotStarted,
@@ -74,6 +77,7 @@ export function stalledCause(facts: PoolFacts): Note | undefined {
     outdatedCrd(facts) ??
     unsupported(facts) ??
     bootstrap ??
+    stalledByHost(facts) ??
     failedRevision(facts) ??
     impossibleUpgrade(facts) ??
     stalledByRemovals(facts) ??
@@ -270,6 +274,7 @@ function overCeiling({ by: { leased, ready }, options, observed }: PoolFacts): N
 function atCeiling(facts: PoolFacts): Note | undefined {
   const { by, options, observed, queueDepth } = facts
   const remedy = `release a lease or raise ${ceilingField(observed.pool.spec)}`
+  if (options.ceiling === 0) return queueDepth > 0 ? info(Reason.AtCeiling, noPlace(observed.pool.spec)) : undefined
   if (by.leased.length >= options.ceiling && by.leased.length + queueDepth > 0)
     return info(
       Reason.AllLeased,

@@ -1,5 +1,6 @@
 /** Defines the input of `planPool`. The pool controller gathers it before each reconcile, so that the planner itself reads nothing. */
 
+import type { IsolationStatus } from '../../api/v1alpha1/pool-status.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -98,6 +99,8 @@ export interface PoolCapabilities {
   readonly installsAddons?: boolean
   /** Whether members can be saved as snapshots and restored. The default is false. */
   readonly hasSnapshots?: boolean
+  /** Whether the operator's owner accepts members that the host does not isolate, for all pools. */
+  readonly allowsUnisolated?: boolean
   /** The reason why the backend has no snapshots, worded to follow "backend x has no snapshots". */
   readonly whyNoSnapshots?: string
   /** The default limit of members that are Creating at once. It is 0 if the operator does not have this backend. */
@@ -119,6 +122,8 @@ export interface PoolObserved extends CurrentTemplate {
   readonly reports?: LeaseReports | undefined
   /** The forecast that this process has made. Without one, that of the status applies for as long as it is valid. */
   readonly forecast?: ForecastStatus | undefined
+  /** The latest check of the host's NetworkPolicies by this process. Without one, that of the status applies. */
+  readonly isolation?: IsolationStatus | undefined
   /** The names of the pool's BootstrapConfigs that run a Job. If absent, all are assumed to run one. */
   readonly bootstrapJobs?: ReadonlySet<string>
   /** The settings of the template that the backend does not support, each with its path and a description. */

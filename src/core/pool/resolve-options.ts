@@ -101,3 +101,7 @@ function backoffOf(spec: FailureBackoff | undefined): BackoffOptions {
 /** Returns the path of the spec field that sets the pool's member limit, for use in messages. */
 export const ceilingField = ({ scaling }: ClusterPool['spec']): string =>
   scaling === undefined ? 'spec.maxClusters' : 'spec.scaling.maxClusters'
+
+/** Says why a pool whose limit is 0 serves no lease. Releasing a lease would not help there. */
+export const noPlace = (spec: PoolSpec): string =>
+  `the pool creates no members, because ${ceilingField(spec)} is 0; raise that limit`

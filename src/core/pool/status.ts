@@ -1,5 +1,6 @@
 /** Computes a pool's whole status anew in each reconcile, so that fields that no longer apply are cleared. */
 
+import { isolationOf } from './isolation.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
@@ -47,6 +48,7 @@ export function poolStatus(facts: PoolFacts, planned: PartialPlan, notice: Note 
     ...indexes(facts, planned),
     ...failureStatus(facts.failures),
     ...proofStatus(facts),
+    isolation: isolationOf(observed),
     ...recordHistory(facts, outcomeOf(facts, upgrade)),
     trial: trialStatus(facts.trial),
     queueTimeouts: countQueueTimeouts(observed, facts.now),

@@ -37,6 +37,7 @@ const EFFECTS = {
   ttl: 'neither',
   maxTtl: 'neither',
   maxLeasedPerTeam: 'neither',
+  allowUnisolated: 'neither',
   queueTimeout: 'neither',
   creatingTimeout: 'neither',
   cleanupTimeout: 'neither',

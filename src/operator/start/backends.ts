@@ -40,7 +40,7 @@ export interface OpenBackends {
 interface OpenBackendsOptions
   extends Omit<
     BackendContext,
-    'clock' | 'compileCacheDir' | 'inCluster' | 'ownPod' | 'simulateWorkloads' | 'syncArch' | 'velero'
+    'allowsUnisolated' | 'clock' | 'compileCacheDir' | 'inCluster' | 'ownPod' | 'simulateWorkloads' | 'syncArch' | 'velero'
   > {
   readonly client: ClosableKubeClient
   /**
@@ -61,6 +61,7 @@ export async function openBackends(options: OpenBackendsOptions): Promise<OpenBa
     webhookAllow,
     velero: readVelero(processEnv()),
     syncArch: readEnvironment(processEnv()).syncArch,
+    allowsUnisolated: readEnvironment(processEnv()).allowsUnisolated,
     ownPod: inCluster ? readOwnPod() : undefined,
   })
   const embedded = all.find((backend): backend is EmbeddedBackend => backend.type === 'embedded')

@@ -28,7 +28,7 @@ export interface HostBackendOptions extends HostDeps {
  * pools needs no RBAC rights for them.
  */
 export function createHostBackend(driver: HostDriver, options: HostBackendOptions): Backend {
-  const { type, fingerprint, defaultGates, capabilities, unsupported, ignoredSettings, kinds } = driver
+  const { type, fingerprint, defaultGates, capabilities, unsupported, ignoredSettings, kinds, checkIsolation } = driver
   const { clock, log, inCluster, ownPod: { addresses = [], resolvers = [] } = {} } = options
   const namespaces = new Map<string, HostNamespace>()
   const listeners = new Set<(instance: string) => void>()
@@ -52,6 +52,7 @@ export function createHostBackend(driver: HostDriver, options: HostBackendOption
     kubeconfig: async (target) => (await guestAccess(memberOf(target))).kubeconfig,
     destroy: (target) => destroy(memberOf(target)),
     inspect: (target) => inspect(memberOf(target)),
+    ...(checkIsolation && { checkIsolation: (target) => checkIsolation(memberOf(target)) }),
     subscribe(listener) {
       listeners.add(listener)
       return () => listeners.delete(listener)

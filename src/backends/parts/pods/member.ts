@@ -1,4 +1,5 @@
 /** Defines the context that every step of a backend gets for a member that runs in pods of the host. */
+import type { IsolationStatus } from '../../../api/v1alpha1/pool-status.ts'
 import type { Secret } from '../../../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
 import type { ManifestEntry } from '../../../api/v1alpha1/cluster-instance.ts'
@@ -30,6 +31,7 @@ export interface HostDriver
    * @throws MemberProblemError if a problem prevents that, such as a name that is taken.
    */
   provision(member: HostMember): Promise<void>
+  checkIsolation?(member: HostMember): Promise<IsolationStatus>
   /** Checks the member's parts that lie outside the namespace of its pods. */
   checkOutside?(member: HostMember): Promise<MemberProblem | undefined>
   /**

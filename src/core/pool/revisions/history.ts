@@ -143,9 +143,15 @@ export function stallOf({ status }: ClusterPool): Condition | undefined {
 export const isFailedRevision = (reason: string | undefined): boolean =>
   reason === Reason.UpgradeFailed || reason === Reason.TemplateFailed
 
+const OTHER_STALLS: readonly string[] = [
+  Reason.CrdOutdated,
+  Reason.FloorNeverSatisfied,
+  Reason.RecyclingStuck,
+  Reason.NotIsolated,
+]
+
 /** Reports whether another template could end a stall with this reason. */
-export const isStallOfTemplate = (reason: string): boolean =>
-  reason !== Reason.CrdOutdated && reason !== Reason.FloorNeverSatisfied && reason !== Reason.RecyclingStuck
+export const isStallOfTemplate = (reason: string): boolean => !OTHER_STALLS.includes(reason)
 
 export function describePause(pool: string, { pause, revision }: History): string | undefined {
   if (pause === undefined) return undefined

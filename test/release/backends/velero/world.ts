@@ -129,6 +129,7 @@ export class VeleroWorld extends K3sWorld {
     const env = {
       ...this.kobe.env,
       KOBE_SYNC_IMAGE: KOBE_IMAGE,
+      KOBE_ALLOW_UNISOLATED: 'true',
       KOBE_VELERO_NAMESPACE: VELERO_NAMESPACE,
       KOBE_VELERO_IMAGE: VELERO_IMAGES.velero,
       KOBE_VELERO_PLUGIN_IMAGE: VELERO_IMAGES.plugin,

@@ -1,6 +1,8 @@
 /** vkobe on a host that enforces NetworkPolicies. Every connection stays within the test cluster. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Annotation, Label } from '../../../../src/api/v1alpha1/labels.ts'
+import { GIVEN_CLUSTER } from '../../../../scripts/cluster/clusters.ts'
+import { enforcePolicies } from '../../../support/harness/policy-engine.ts'
 import { workerNodes } from '../../../support/harness/given-cluster.ts'
 import {
   createGuestNamespace,
@@ -55,18 +57,50 @@ describe.runIf(needs('kubectl', 'any-cluster', 'control-plane-images', 'image', 
   { timeout: TEST_MS },
   () => {
     beforeAll(async () => {
-      world = await startVkobeWorld({ nodes: 2, enforcesPolicies: true })
+      world = await startVkobeWorld({ nodes: 2, settings: ['vkobe.allowUnisolated=false'] })
     }, TEST_MS)
     beforeEach(({ onTestFailed }) => onTestFailed(() => world.report()))
     afterAll(() => world?.dispose(), TEST_MS)
 
+    describe('a pool', firstLease)
     describe('two guests', flows)
     causes()
   },
 )
 
+function firstLease(): void {
+  const vkobe = { controlPlane: 'embedded' } as const
+  const isolation = async () => (await world.pool('first')).status?.isolation?.state
+  const job = () => world.kobe.cli('with-lease', 'first', '--wait-timeout=2m', '--', 'true')
+  afterAll(() => world.removePool('first'), TEST_MS)
+
+  // The network plugin of a given cluster enforces policies from the start.
+  if (!GIVEN_CLUSTER)
+    test('says why it does not lease before the host has an engine, unless its owner accepts that', async () => {
+      await world.makePool('first', { vkobe })
+      await expect.poll(isolation, POLL).toBe('NotEnforced')
+      const why = /does not enforce NetworkPolicies: Kobe has reached port 53 .*allowUnisolated/s
+      expect(await job()).toMatchObject({ code: 125, stderr: expect.stringMatching(why) })
+      const [member] = world.members('first', 'Ready')
+      await world.makePool('first', { vkobe, allowUnisolated: true })
+      await expect.poll(isolation, POLL).toBe('Accepted')
+      expect(await job()).toMatchObject({ code: 0, stderr: expect.stringContaining(`${member?.metadata.name} `) })
+    })
+
+  test('leases once the host enforces, and also right after a restart of Kobe', async () => {
+    await world.makePool('first', { vkobe })
+    await world.ready('first')
+    await enforcePolicies(world.cluster)
+    await expect.poll(isolation, POLL).toBe('Enforced')
+    await world.deploy('vkobe.allowUnisolated=false', 'logLevel=debug')
+    expect(await isolation()).toBe('Enforced')
+    await expect.poll(async () => (await job()).code, SOON).toBe(0)
+  })
+}
+
 function flows(): void {
   beforeAll(async () => {
+    await enforcePolicies(world.cluster)
     const starting = CONTROL_PLANES.map(async (controlPlane, index) => {
       const guest = await createGuestNamespace(world, await world.shared(controlPlane))
       const nodeSelector = { 'kubernetes.io/hostname': workerNodes()[index] }

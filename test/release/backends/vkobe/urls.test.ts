@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { startJob } from '../../../e2e/action/github-runner.ts'
 import { startMetricsServer, startTraefik } from '../../../e2e/install/neighbors.ts'
 import type { AdminTarget } from '../../../e2e/install/support.ts'
+import { enforcePolicies } from '../../../support/harness/policy-engine.ts'
 import { ON_DEMAND, startVkobeWorld, TEST_MS, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
 import { needs } from '../../../support/needs.ts'
 import { kubectl } from '../../../support/run.ts'
@@ -31,7 +32,8 @@ describe.runIf(
   const guests: Guest[] = []
 
   beforeAll(async () => {
-    world = cleanup.adopt(await startVkobeWorld({ nodes: 1, enforcesPolicies: true }), (it) => it.dispose())
+    world = cleanup.adopt(await startVkobeWorld({ nodes: 1 }), (it) => it.dispose())
+    await enforcePolicies(world.cluster)
     const publish = '--providers.kubernetesingress.ingressendpoint.ip=127.0.0.1'
     const traefik = cleanup.adopt(await startTraefik(world, publish), ({ stop }) => stop())
     stopMetrics = cleanup.adopt(await startMetricsServer(world), (stop) => stop())

@@ -15,7 +15,6 @@ import { say } from '../../say.ts'
 import { ownName, workerNodes } from '../given-cluster.ts'
 import { CHART, helm } from '../helm.ts'
 import { K3S_STEP_MS, type K3sLease, K3sWorld, NAMESPACE } from '../k3s-world.ts'
-import { enforcePolicies } from '../policy-engine.ts'
 import { type RealClusterOptions, useAnyCluster } from '../real-cluster.ts'
 import { vkobeImages } from './images.ts'
 
@@ -62,17 +61,15 @@ export interface VkobeLease extends K3sLease {
 }
 
 interface VkobeWorldOptions extends RealClusterOptions {
-  /** The host enforces NetworkPolicies. The test file needs the tool `policy-engine`. */
-  readonly enforcesPolicies?: boolean
   /** Of the chart, each as for `--set`. */
   readonly settings?: readonly string[]
 }
 
 export async function startVkobeWorld(options: VkobeWorldOptions = {}): Promise<VkobeWorld> {
-  const { nodes = 3, images = [], enforcesPolicies = false, settings = [] } = options
+  const { nodes = 3, images = [], settings = [] } = options
   const world = new VkobeWorld(await useAnyCluster({ nodes, images: [...vkobeImages(), ...images] }))
   try {
-    await Promise.all([enforcesPolicies && enforcePolicies(world.cluster), world.install(...settings)])
+    await world.install(...settings)
   } catch (error) {
     await world.report()
     await world.dispose()
@@ -107,7 +104,9 @@ export class VkobeWorld extends K3sWorld {
   /** Installs or upgrades the chart, and waits until only the new operator runs. Each setting is a `--set`. */
   async deploy(...settings: string[]): Promise<void> {
     const image = ['image.repository=localhost/kobe']
-    const own = ['vkobe.enabled=true', 'members.enabled=false', 'rbac.nodes=true', `crds.enabled=${!GIVEN_CLUSTER}`]
+    // Only the release tests can wait for the build of a policy engine.
+    const vkobe = ['vkobe.enabled=true', 'vkobe.allowUnisolated=true']
+    const own = [...vkobe, 'members.enabled=false', 'rbac.nodes=true', `crds.enabled=${!GIVEN_CLUSTER}`]
     const place = [
       `nodeSelector.kubernetes\\.io/hostname=${CONTROL_NODE}`,
       'resources.requests.cpu=10m',
