@@ -63,6 +63,8 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
   readonly runCheckCommand?: AsyncCheck | undefined
   /** The memory that the caches of managed clusters may use. Default: a share of this process's heap. */
   readonly memory?: MemoryBudget | undefined
+  /** Whether the embedded members stop with this process, so that the time until its next start is no idle time. */
+  readonly stopsMembers?: boolean | undefined
   /** The metrics registry. Default: a new one. */
   readonly registry?: Registry
   /** The image of the syncer in vkobe members, from `KOBE_SYNC_IMAGE`. */
@@ -97,7 +99,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     log,
   })
   const ofPools = { client, caches, clock, log, recorder, backends: byType(backends) }
-  const usage = new UsageLog(ofPools)
+  const usage = new UsageLog({ ...ofPools, stopsMembers: options.stopsMembers })
   const deps: ControllerDeps = omitUndefined({
     client,
     caches,
@@ -206,6 +208,6 @@ const SAVE_MS = 2_000
  */
 export async function saveHistory({ usage, timelines, clock }: ControllerDeps): Promise<void> {
   const saved = new AbortController()
-  await Promise.race([Promise.all([usage.save(), timelines.save()]), clock.after(SAVE_MS, saved.signal)])
+  await Promise.race([Promise.all([usage.saveAtEnd(), timelines.save()]), clock.after(SAVE_MS, saved.signal)])
   saved.abort()
 }

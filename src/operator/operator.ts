@@ -64,6 +64,8 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions, Pick<H
   readonly ownNode?: string
   /** Whether `/metrics` requires the token in the Secret `kobe-metrics`. By default, it does unless it is served on loopback. */
   readonly metricsAuth?: boolean
+  /** Whether the embedded members stop with this process, as under `kobe up`. */
+  readonly stopsMembers?: boolean
   /** Overrides for the default limits of the HTTP API. */
   readonly limits?: Partial<HttpLimits>
   /** How long `stop` waits for open sessions to leased clusters, in milliseconds. Default 0. */

@@ -61,11 +61,12 @@ function summarizeRequested(
 export function summarize(pool: ClusterPool): PoolSummary {
   const { spec, status } = pool
   const problem = problemOf(pool)
+  const own = ownSizeOf(pool)
   return {
     name: pool.metadata.name,
     ready: status?.ready ?? 0,
     leased: status?.leased ?? 0,
-    target: status?.schedule?.size ?? (spec.scaling === undefined ? (spec.size ?? 3) : (spec.scaling.minReady ?? 1)),
+    target: Math.max(own, (spec.forecast && status?.forecast?.size) ?? 0),
     details: [
       detailsOf(pool),
       problem,
@@ -77,6 +78,9 @@ export function summarize(pool: ClusterPool): PoolSummary {
     blocked: problem !== undefined,
   }
 }
+
+const ownSizeOf = ({ spec, status }: ClusterPool): number =>
+  status?.schedule?.size ?? (spec.scaling === undefined ? (spec.size ?? 3) : (spec.scaling.minReady ?? 1))
 
 function detailsOf({ spec, status }: ClusterPool): string {
   const backend = spec.backend?.type ?? 'k3s'

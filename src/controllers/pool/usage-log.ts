@@ -3,6 +3,9 @@
  * caches, so that its answers also cover the time since the last write.
  */
 
+import { lastKnown, notAhead, withoutFuture, withRightTimes, withStops } from '../../core/usage/lost-time.ts'
+import { UsageClock } from './usage-clock.ts'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -22,7 +25,6 @@ import {
   memberEntry,
   mergeUsage,
   secondsAt,
-  toSeconds,
   trimUsage,
   type UsageEntry,
   type UsageRecord,
@@ -42,6 +44,8 @@ export interface UsageDeps {
   readonly clock: Clock
   readonly log: Log
   readonly recorder: EventRecorder
+  /** Whether the embedded members stop with this process, as under `kobe up`. */
+  readonly stopsMembers?: boolean | undefined
 }
 
 interface Seen {
@@ -62,6 +66,8 @@ interface Seen {
 const WRITE_INTERVAL_MS = 60_000
 /** It exceeds the interval by the time that a write may take, so a busy pool causes no further writes. */
 const MAX_UNSAVED_SECONDS = 70
+/** How often the record of a quiet pool is stored if its members stop with Kobe. After a crash, the last write marks the stop. */
+const QUIET_SAVE_SECONDS = 3_600
 /** An entry stays in memory for this long even in the busiest pool, so that a write has added its hours to the history. */
 const KEEP_SECONDS = 180
 
@@ -79,7 +85,8 @@ export const defaultCreatesOf = ({ backends }: Pick<UsageDeps, 'backends'>, { sp
 
 export class UsageLog {
   readonly #deps: UsageDeps
-  readonly #startedAt: number
+  readonly #clock: UsageClock
+  #startedAt: number
   /** The usage that this process has observed, by pool UID. */
   readonly #seen = new Map<string, Seen>()
   /** Its abort ends the wait for the next write. */
@@ -87,6 +94,7 @@ export class UsageLog {
 
   constructor(deps: UsageDeps) {
     this.#deps = deps
+    this.#clock = new UsageClock(deps.clock, () => this.#afterJump())
     this.#startedAt = this.#now()
     deps.caches.pools.on((change) => this.#seePool(change))
     deps.caches.leases.on(({ type, object }) => this.#seeLease(object, type === 'DELETED'))
@@ -115,12 +123,20 @@ export class UsageLog {
     }
   }
 
+  /** Stores the usage records before this process stops, with the time until which their members have run. */
+  async saveAtEnd(): Promise<void> {
+    for (const seen of this.#seen.values()) seen.savedAt = 0
+    await this.save()
+  }
+
   /** Stores the usage records that have changed. A failure is logged, and the next call tries again. */
   async save(client = this.#deps.client): Promise<void> {
     const { caches, log } = this.#deps
     for (const pool of caches.pools.list()) {
       const seen = this.#seen.get(pool.metadata.uid)
-      if (!seen?.isUnsaved || pool.metadata.deletionTimestamp !== undefined) continue
+      if (seen === undefined || pool.metadata.deletionTimestamp !== undefined) continue
+      const isOld = this.#now() >= seen.savedAt + QUIET_SAVE_SECONDS
+      if (!seen.isUnsaved && !(isOld && this.#stopsMembersOf(pool))) continue
       seen.isUnsaved = false
       seen.savedAt = this.#now()
       try {
@@ -142,18 +158,33 @@ export class UsageLog {
   }
 
   #now(): number {
-    return toSeconds(this.#deps.clock.now())
+    return this.#clock.now()
+  }
+
+  #stopsMembersOf({ spec: { backend } }: ClusterPool): boolean {
+    return this.#deps.stopsMembers === true && backend.type === 'embedded' && !runsContainers(backend)
+  }
+
+  #afterJump(): void {
+    const now = this.#now()
+    this.#startedAt = Math.min(this.#startedAt, now)
+    for (const seen of this.#seen.values()) {
+      Object.assign(seen, { isUnsaved: true, since: Math.min(seen.since, now), completeFrom: Math.min(seen.completeFrom, now) })
+      for (const entries of [seen.leases, seen.members] as Map<string, UsageEntry>[])
+        for (const entry of entries.values()) entries.set(entry.id, withRightTimes(entry, now))
+    }
   }
 
   #merged(pool: ClusterPool, stored: UsageRecord | null | undefined): FullRecord {
-    const now = this.#now()
+    const [now, agedAt] = [this.#now(), this.#clock.agedAt()]
     const seen = this.#seen.get(pool.metadata.uid)
-    const merged = withHistory(
-      mergeUsage(intactRecord(stored), seen ? recordOf(seen) : { since: now, leases: [], members: [] }),
-      now,
-    )
+    const intact = intactRecord(stored)
+    const stopped = this.#stopsMembersOf(pool) ? [{ from: intact ? lastKnown(intact) : 0, to: this.#startedAt }] : []
+    const all = mergeUsage(intact, seen ? recordOf(seen) : { since: now, leases: [], members: [] })
+    const counted = withHistory(withStops(notAhead(all, now), [...stopped, ...this.#clock.stops]), now, agedAt)
+    const merged = withoutFuture(counted, now)
     const history = isDamaged(stored) ? { ...merged.history, isAfterDamage: true as const } : merged.history
-    return trimUsage({ ...merged, history, since: Math.max(merged.since, seen?.completeFrom ?? 0) }, now)
+    return trimUsage({ ...merged, history, since: Math.max(merged.since, seen?.completeFrom ?? 0) }, agedAt)
   }
 
   #seePool({ type, object: pool }: Change<ClusterPool>): void {
@@ -161,7 +192,7 @@ export class UsageLog {
     const seen = this.#seen.get(uid)
     if (type === 'DELETED') this.#seen.delete(uid)
     else if (seen === undefined) {
-      const since = Math.max(this.#startedAt, secondsAt(creationTimestamp) ?? 0)
+      const since = Math.max(this.#startedAt, Math.min(this.#now(), secondsAt(creationTimestamp) ?? 0))
       this.#seen.set(uid, {
         since,
         completeFrom: 0,
@@ -181,8 +212,10 @@ export class UsageLog {
     const pool = this.#deps.caches.pools.get(lease.metadata.namespace, lease.spec.poolRef)
     const seen = pool && this.#seen.get(pool.metadata.uid)
     if (pool === undefined || seen === undefined) return
+    const now = this.#now()
     const known = seen.leases.get(entryId(lease.metadata.uid))
-    const entry = leaseEntry(lease, { known, isDeleted, now: this.#now() }, (place) => this.#settingAt(pool, place))
+    const stamped = leaseEntry(lease, { known, isDeleted, now }, (place) => this.#settingAt(pool, place))
+    const entry = withRightTimes(stamped, now, known, this.#clock.lag)
     if (isDeepStrictEqual(known, entry)) return
     seen.leases.set(entry.id, entry)
     this.#changed(seen)
@@ -208,9 +241,11 @@ export class UsageLog {
     const pool = spec.poolRef && this.#deps.caches.pools.get(metadata.namespace, spec.poolRef.name)
     const seen = pool && this.#seen.get(spec.poolRef?.uid ?? pool.metadata.uid)
     if (pool === undefined || seen === undefined) return
+    const now = this.#now()
     const known = seen.members.get(entryId(metadata.uid))
-    const entry = memberEntry(instance, { known, isDeleted, now: this.#now() })
-    if (entry === undefined) return
+    const stamped = memberEntry(instance, { known, isDeleted, now })
+    if (stamped === undefined) return
+    const entry = withRightTimes(stamped, now, known, this.#clock.lag)
     seen.members.set(entry.id, entry)
     // Only the end of a member's idle time needs to be stored. The entry of a member that is still idle is rebuilt from
     // its ClusterInstance after a restart.
@@ -222,7 +257,7 @@ export class UsageLog {
     seen.changesSinceTrim += 1
     if (seen.changesSinceTrim < MAX_ENTRIES) return
     seen.changesSinceTrim = 0
-    const since = Math.min(trimUsage(recordOf(seen), this.#now()).since, this.#now() - KEEP_SECONDS)
+    const since = Math.min(trimUsage(recordOf(seen), this.#clock.agedAt()).since, this.#now() - KEEP_SECONDS)
     if (since <= seen.since) return
     seen.completeFrom = since
     for (const entries of [seen.leases, seen.members] as Map<string, UsageEntry>[])

@@ -37,7 +37,7 @@ function slotsIn(timeZone: string, from: number, to: number): (at: number) => nu
   }
 }
 
-/** Calls `see` for each bin with requests. They have reached the depths above `from`, up to `to`. */
+/** Calls `see` for the requests that have come together. They have reached the depths above `from`, up to `to`. */
 function replayBins(
   bins: readonly [number, number][],
   supply: Supply,
@@ -45,7 +45,8 @@ function replayBins(
 ): void {
   const startBins = Math.max(1, Math.round(supply.startSeconds / BIN_SECONDS + 0.5))
   // Members that start within a bin can be created several times in it.
-  const places = supply.maxConcurrentCreates * Math.max(1, Math.floor(BIN_SECONDS / supply.startSeconds))
+  const rounds = Math.max(1, Math.floor(BIN_SECONDS / supply.startSeconds))
+  const places = supply.maxConcurrentCreates * rounds
   const starting: { readonly readyIn: number; readonly count: number }[] = []
   let [creating, waiting] = [0, 0]
   function begin(bin: number): void {
@@ -60,7 +61,11 @@ function replayBins(
       creating -= first.count
       begin(first.readyIn)
     }
-    see(bin, creating + waiting, creating + waiting + count)
+    // The requests of a bin count as spread over its rounds. Otherwise jobs that one member has served in a row would
+    // look like a burst.
+    const together = Math.ceil(count / rounds)
+    for (let left = count; left > 0; left -= together)
+      see(bin, creating + waiting, creating + waiting + Math.min(together, left))
     waiting += count
     begin(bin)
   }

@@ -4,6 +4,7 @@ import {
   type LeaseEntry,
   type MemberEntry,
   type UsageRecord,
+  usableSeconds,
   WASTES,
   type Waste,
   waitOf,
@@ -45,9 +46,9 @@ export const serviceOf = (waits: readonly number[], timedOut: number, idleSecond
 export const requestedLeases = ({ leases, since }: UsageRecord): LeaseEntry[] =>
   leases.filter(({ createdAt }) => createdAt >= since)
 
-export const idleSecondsIn = ({ members }: UsageRecord, from: number, to: number): number =>
+export const idleSecondsIn = ({ members, stops }: UsageRecord, from: number, to: number): number =>
   members.reduce(
-    (sum, { readyAt = to, endedAt = to }) => sum + Math.max(0, Math.min(to, endedAt) - Math.max(from, readyAt)),
+    (sum, { readyAt = to, endedAt = to }) => sum + usableSeconds(Math.max(from, readyAt), Math.min(to, endedAt), stops),
     0,
   )
 

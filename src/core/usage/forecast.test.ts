@@ -9,10 +9,13 @@ const weekdays = (weeks: number): number[] =>
   Array.from({ length: weeks * 7 }, (_, day) => day).filter((day) => day % 7 < 5)
 const burst = (time: number, count = 12): number[] => Array(count).fill(time + 60)
 
-function learn(requests: readonly number[], now: number, goal: Partial<Goal> = {}): Forecast {
+function historyOf(requests: readonly number[], now: number) {
   const leases = requests.map((time, id) => ({ id: `${id}`, createdAt: time, boundAt: time, endedAt: time }))
-  return new Forecast(withHistory({ since: MONDAY, leases, members: [] }, now).history, { ...GOAL, ...goal }, now)
+  return withHistory({ since: MONDAY, leases, members: [] }, now).history
 }
+
+const learn = (requests: readonly number[], now: number, goal: Partial<Goal> = {}): Forecast =>
+  new Forecast(historyOf(requests, now), { ...GOAL, ...goal }, now)
 
 const MORNINGS = weekdays(2).flatMap((day) => burst(at(day, 9)))
 
@@ -50,4 +53,11 @@ test('a few requests teach nothing', () => {
     at(7, 0),
   )
   expect([forecast.hasLearned, forecast.sizeAt(at(7, 9))]).toEqual([false, 0])
+})
+
+test('jobs that one member has served in a row are no burst', () => {
+  const inARow = Array.from({ length: 26 }, (_, job) => at(0, 9) + 2 * job)
+  const requests = [...inARow, ...inARow.map((time) => time + 600)]
+  const sizeUnder = (startSeconds: number) => learn(requests, at(0, 9.3), { startSeconds, ceiling: 3 }).sizeAt(at(0, 9.3), historyOf(requests, at(0, 9.3)))
+  expect([sizeUnder(1), sizeUnder(30)]).toEqual([1, 3])
 })

@@ -11,8 +11,10 @@ import {
   type History,
   type LeaseEntry,
   type MemberEntry,
+  type Stop,
   type UsageEntry,
   type UsageRecord,
+  usableSeconds,
 } from './record.ts'
 
 export const DAY_SECONDS = DAY_MS / 1000
@@ -49,8 +51,10 @@ class Ledger {
   readonly #changed = new Map<number, Tally>()
   readonly #teams: Set<string>
   readonly #today: number
+  readonly #stops: readonly Stop[] | undefined
 
-  constructor(days: readonly DayOfUse[], today: number) {
+  constructor(days: readonly DayOfUse[], today: number, stops: readonly Stop[] | undefined) {
+    this.#stops = stops
     const kept = days.filter(({ day }) => day > today - MAX_DAYS)
     this.#stored = new Map(kept.map((one) => [one.day, one]))
     this.#teams = new Set(kept.flatMap(({ heldSeconds }) => heldSeconds.map(([team]) => team)))
@@ -69,8 +73,9 @@ class Ledger {
     const [start, end] = [Math.min(from, to), Math.max(from, to)]
     const oldest = (this.#today - MAX_DAYS + 1) * 24
     for (let hour = Math.max(Math.floor(start / HOUR_SECONDS), oldest); hour * HOUR_SECONDS < end; hour++) {
-      const seconds =
-        Math.sign(to - from) * (Math.min(end, (hour + 1) * HOUR_SECONDS) - Math.max(start, hour * HOUR_SECONDS))
+      const within = [Math.max(start, hour * HOUR_SECONDS), Math.min(end, (hour + 1) * HOUR_SECONDS)] as const
+      const seconds = Math.sign(to - from) * usableSeconds(...within, this.#stops)
+      if (seconds === 0) continue
       const { held, idleSeconds } = this.#tally(Math.floor(hour / 24))
       if (team === undefined) idleSeconds[hour % 24] = (idleSeconds[hour % 24] ?? 0) + seconds
       else held.set(team, (held.get(team) ?? 0) + seconds)
@@ -111,11 +116,11 @@ function packed(day: number, { bins, held, idleSeconds }: Tally): DayOfUse {
 
 export type FullRecord = UsageRecord & { readonly history: History }
 
-/** Returns the record with a history that is complete until `now`. */
-export function withHistory(record: UsageRecord, now: number): FullRecord {
+/** Returns the record with a history that is complete until `now`. The age of its days is measured at `agedAt`. */
+export function withHistory(record: UsageRecord, now: number, agedAt = now): FullRecord {
   const { since } = record
   const history: History = record.history ?? { since, days: [] }
-  const ledger = new Ledger(history.days, dayOf(now))
+  const ledger = new Ledger(history.days, dayOf(agedAt), record.stops)
   // An entry that has ended before the record begins was counted before it was dropped, although its object may still exist.
   const isPast = ({ endedAt = since }: UsageEntry): boolean => record.history !== undefined && endedAt < since
   function count<Entry extends UsageEntry>(entry: Entry, from: number | undefined, team?: () => string): Entry {

@@ -1,4 +1,5 @@
 /** Applies the forecast to a pool: it derives the goal from the spec, and words the result for the status. */
+import { HOUR_SECONDS } from './history.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ForecastStatus, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { plural } from '../../base/plural.ts'
@@ -30,6 +31,13 @@ export const slotStart = (seconds: number): number => seconds - (seconds % SLOT_
 /** A forecast outlasts a restart of the operator, but not a history that cannot be read. */
 const VALID_SLOTS = 3
 
+/**
+ * Returns the size that a forecast puts in force at a time. The requests of the hour before count as far as they are
+ * known at `now`. Further ahead, the like days alone decide.
+ */
+export const sizeInForce = (forecast: Forecast, history: History, at: number, now: number): number =>
+  forecast.sizeAt(slotStart(at), at < now + HOUR_SECONDS ? history : undefined)
+
 export function forecastStatus(forecast: Forecast, history: History, now: number): ForecastStatus {
   const validUntil = formatTimestamp((slotStart(now) + VALID_SLOTS * SLOT_SECONDS) * 1000)
   if (!forecast.hasLearned)
@@ -39,7 +47,7 @@ export function forecastStatus(forecast: Forecast, history: History, now: number
       message: `the history shows no lasting demand yet, which takes ${MIN_REQUESTS} requests that are not all in one burst; Kobe looks again every five minutes`,
       validUntil,
     }
-  const size = forecast.sizeAt(slotStart(now), history)
+  const size = sizeInForce(forecast, history, now, now)
   const { count, isWeekend } = forecast.likeDaysAt(now)
   const kind = isWeekend ? 'weekend day' : 'weekday'
   return count === 0
@@ -68,5 +76,5 @@ export function pastSizes(
     { length: Math.floor((to - slotStart(from)) / SLOT_SECONDS) + 1 },
     (_, at) => slotStart(from) + at * SLOT_SECONDS,
   )
-  return starts.map((at) => ({ from: at, size: Math.max(ownAt(Math.max(at, from)), forecast.sizeAt(at, history)) }))
+  return starts.map((at) => ({ from: at, size: Math.max(ownAt(Math.max(at, from)), sizeInForce(forecast, history, at, to)) }))
 }

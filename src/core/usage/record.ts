@@ -20,6 +20,8 @@ export interface UsageEntry {
   readonly endedAt?: number
   /** The time until which the history has the hours of this entry. */
   readonly countedUntil?: number
+  /** Set if a time of the object came from a wrong clock. The entry then keeps its own times. */
+  readonly isCorrected?: true
 }
 
 export interface LeaseEntry extends UsageEntry {
@@ -66,8 +68,22 @@ export interface History {
   readonly isAfterDamage?: true | undefined
 }
 
+/** A time in which nobody could use the pool, because Kobe's own clusters were stopped, or which the clock has jumped over. */
+export interface Stop {
+  readonly from: number
+  readonly to: number
+}
+
+/** Returns the seconds from `from` until `to` that lie in none of the stops, which must not overlap. */
+export const usableSeconds = (from: number, to: number, stops: readonly Stop[] = []): number =>
+  stops.reduce(
+    (left, stop) => left - Math.max(0, Math.min(to, stop.to) - Math.max(from, stop.from)),
+    Math.max(0, to - from),
+  )
+
 export interface UsageRecord {
   readonly history?: History | undefined
+  readonly stops?: readonly Stop[] | undefined
   /** The time from which the entries are complete. */
   readonly since: number
   readonly leases: readonly LeaseEntry[]
@@ -91,6 +107,12 @@ interface Sighting<Entry> {
   readonly now: number
 }
 
+/** A lease's cluster is closed at its expiry, even if no operator runs to end the lease. */
+function endOf({ status }: ClusterLease, now: number): number {
+  const [boundAt, endedAt = now, expiresAt] = [status?.boundAt, status?.endedAt, status?.expiresAt].map(secondsAt)
+  return boundAt === undefined || expiresAt === undefined ? endedAt : Math.min(endedAt, Math.max(boundAt, expiresAt))
+}
+
 /** Returns the usage entry for a lease. `settingAt` returns the pool setting that makes a lease wait at a given queue position. */
 export function leaseEntry(
   lease: ClusterLease,
@@ -111,7 +133,7 @@ export function leaseEntry(
     id: entryId(metadata.uid),
     createdAt: secondsAt(metadata.creationTimestamp) ?? now,
     boundAt: secondsAt(status?.boundAt),
-    endedAt: isDeleted || !isActive(lease) ? (known?.endedAt ?? secondsAt(status?.endedAt) ?? now) : undefined,
+    endedAt: isDeleted || !isActive(lease) ? (known?.endedAt ?? endOf(lease, now)) : undefined,
     timedOut: reason === Reason.QueueTimeout || known?.timedOut,
     cause: isSettled ? known?.cause : causeNow(),
     team: teamOf(lease),
@@ -182,12 +204,13 @@ const isDay = (one: DayOfUse | null): boolean =>
 
 /** Returns a stored record, or undefined if somebody has damaged it. The pool then keeps its own size, and recording starts again. */
 export function intactRecord(stored: UsageRecord | null | undefined): UsageRecord | undefined {
-  const { since, leases, members, history = { since, days: [] } } = stored ?? {}
+  const { since, leases, members, stops = [], history = { since, days: [] } } = stored ?? {}
   const hasEntries = [leases, members].every(
     (list) => Array.isArray(list) && list.every((one) => isCount(one?.createdAt)),
   )
   const hasDays = isCount(history?.since) && Array.isArray(history.days) && history.days.every(isDay)
-  return (isCount(since) && hasEntries && hasDays && stored) || undefined
+  const hasStops = Array.isArray(stops) && stops.every((one) => [one?.from, one?.to].every(isCount))
+  return ([isCount(since), hasEntries, hasDays, hasStops].every(Boolean) && stored) || undefined
 }
 
 /** Merges the stored record with what this process has seen since it started. */
@@ -225,5 +248,6 @@ export function trimUsage<Kept extends UsageRecord>(record: Kept, now: number): 
     (entries.flatMap(({ endedAt }) => endedAt ?? []).sort((a, b) => b - a)[MAX_ENTRIES - 1] ?? -1) + 1
   const since = Math.max(record.since, now - toSeconds(DAY_MS), fitsFrom(record.leases), fitsFrom(record.members))
   const isKept = ({ endedAt = since }: UsageEntry): boolean => endedAt >= since
-  return { ...record, since, leases: record.leases.filter(isKept), members: record.members.filter(isKept) }
+  const stops = record.stops?.filter(({ to }) => to > since)
+  return { ...record, since, stops, leases: record.leases.filter(isKept), members: record.members.filter(isKept) }
 }

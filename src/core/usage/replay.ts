@@ -4,6 +4,7 @@
  * `test/e2e/pools/sizing.test.ts` compares it with the real controllers. Times are in seconds.
  */
 import type { PoolOptions } from '../pool/resolve-options.ts'
+import { type Stop, usableSeconds } from './record.ts'
 
 interface Job {
   readonly at: number
@@ -19,6 +20,7 @@ export interface Demand {
   readonly heldUntil: readonly number[]
   readonly startSeconds: number
   readonly recycleSeconds: number
+  readonly stops?: readonly Stop[] | undefined
   /** The sizes that the pool's schedule or forecast puts in force, in order. They replace the `warm` of the settings. */
   readonly sizes?: readonly { readonly from: number; readonly size: number }[]
 }
@@ -60,7 +62,7 @@ class Times {
 }
 
 export function replay(
-  { from, to, jobs, heldUntil, startSeconds, recycleSeconds, sizes = [] }: Demand,
+  { from, to, jobs, heldUntil, startSeconds, recycleSeconds, sizes = [], stops }: Demand,
   options: PoolOptions,
 ): Prediction {
   const { ceiling, maxConcurrentCreates, scaleUpThreshold } = options
@@ -124,7 +126,7 @@ export function replay(
       used.first,
       recentlyLeased.first,
     )
-    idleSeconds += ready.size * Math.max(0, Math.min(next, to) - now)
+    idleSeconds += ready.size * usableSeconds(now, Math.min(next, to), stops)
     now = Math.max(next, now + 1)
   }
   return { waits, timedOut: jobs.length - waits.length, idleSeconds, neverLeased }

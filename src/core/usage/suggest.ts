@@ -52,6 +52,7 @@ export function demandOf(record: UsageRecord, now: number, startSeconds: number)
   return {
     from: since,
     to: now,
+    stops: record.stops,
     jobs: jobs.filter(({ at }) => at >= since).sort((a, b) => a.at - b.at),
     heldUntil: jobs.filter(({ at }) => at < since).map(({ at, seconds }) => at + seconds),
     startSeconds,

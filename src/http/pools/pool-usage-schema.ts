@@ -30,6 +30,9 @@ const HourView = object('One hour.', {
   requests: optional(count('Leases that were requested in it.')),
   idle: optional(Type.Number({ description: 'The mean number of Ready members.' })),
   forecast: optional(count('The largest size that a forecast expects for it, whether or not the pool has one.')),
+  warm: optional(
+    count('The most members that the pool will keep Ready in it. For the present hour, this and `forecast` are the sizes now.'),
+  ),
 })
 
 const CauseView = object('One cause of waits.', {
@@ -81,7 +84,7 @@ export const PoolUsage = object(
         PREDICTION,
       ),
     ),
-    week: optional(array('The last seven days, and the next one if a forecast is possible.', HourView)),
+    week: optional(array('The last seven days, and the next one.', HourView)),
     causes: array('Why leases waited, the worst first.', CauseView),
     suggestions: array(
       'The cheapest first. Empty if the pool is sized well, or if too little is known.',

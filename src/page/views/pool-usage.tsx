@@ -22,7 +22,7 @@ export function Usage({ pool: { name, policy, forecast } }: { pool: Item<'pools'
   const { answer: usage, problem } = usePolled(
     () => call('getPoolUsage', { params: { name } }),
     () => REFRESH_MS,
-    JSON.stringify(policy),
+    JSON.stringify([policy, forecast?.size]),
   )
   return (
     <>
@@ -30,7 +30,7 @@ export function Usage({ pool: { name, policy, forecast } }: { pool: Item<'pools'
         {problem && <Notice tone="warn">{problem}</Notice>}
         {usage ? <Figures usage={usage} /> : !problem && <Loading what="the usage" />}
       </Card>
-      <Week hours={usage?.week ?? []} forecast={forecast} />
+      {usage && <Week hours={usage.week ?? []} at={usage.to} forecast={forecast} />}
     </>
   )
 }

@@ -396,7 +396,7 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     await tab.go('pools/matrix')
     await atBothWidths('usage', () => lane(`at most ${usage.peakLeased} leased and ${usage.peakWanted} wanted`), true)
     await tab.see(`${usage.servedAtOnce} of 232 leases`)
-    await lane(/^The week: at most \d+ requests in an hour/)
+    await lane(/^Requests in an hour: at most \d+/)
     await tab.see('What a forecast would keep warm')
     await tab.see(/^To shorten the queue, set spec.maxConcurrentCreates to \d+ \(now 4\)/)
     expect(await tab.audit()).toEqual([])

@@ -199,6 +199,7 @@ async function startParts(
       log,
       publicUrl: options.publicUrl,
       metricsAuth: options.metricsAuth,
+      stopsMembers: true,
       loginLinks,
       syncImage: options.syncImage,
     }),
