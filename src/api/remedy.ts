@@ -40,6 +40,21 @@ interface Remedy {
   readonly waysBack?: readonly string[]
 }
 
+/** Returns why `--resume` cannot continue an ended operation, or undefined if it can. */
+export function whyNotResumable(
+  operation: Pick<RemedySubject, 'type' | 'strategy' | 'phase'> & { readonly progress?: { skipped: number } | undefined },
+): 'OtherKind' | 'Done' | undefined {
+  const { type, strategy, phase, progress } = operation
+  if (type !== 'Rollout' || strategy === 'Replace') return 'OtherKind'
+  return phase === 'Succeeded' && !progress?.skipped ? 'Done' : undefined
+}
+
+/** Says how to finish a change that was cancelled part of the way, or to take it back. */
+export function afterCancellation(operation: RemedySubject): string {
+  const waysBack = operation.result?.formerSettings?.flatMap((settings) => wayBack(operation, settings)) ?? []
+  return `run \`${resumeCommand(operation)}\` to finish it${waysBack.length === 0 ? '' : `; or ${describeWaysBack(waysBack)}`}`
+}
+
 /** Returns the remedy for a refused, frozen, failed or incomplete operation, or undefined if nobody needs to act. */
 export function remedyOf(operation: RemedySubject): Remedy | undefined {
   const { phase, reason, result, refused, cancelRequested } = operation

@@ -38,6 +38,8 @@ export interface LeaseMark {
    * the one with the same name as the lease's cluster entry.
    */
   readonly tokenHash?: string | undefined
+  /** The hashes of the lease's replaced tokens, which the file may still have. */
+  readonly formerHashes?: readonly string[] | undefined
 }
 
 const EXTENSION = 'kobe'
@@ -49,7 +51,7 @@ const hashOf = (entry: Entry | undefined): string => hash('sha256', String(entry
 export const tokenHashOf = (lease: Kubeconfig): string => hashOf(lease.users?.[0])
 
 /** Finds the lease's cluster, user and context entries. Of several entries that match, it takes the one named after the lease. */
-export function entriesOf(config: Kubeconfig, { id, tokenHash }: LeaseMark) {
+export function entriesOf(config: Kubeconfig, { id, tokenHash, formerHashes = [] }: LeaseMark) {
   const isNamed = ({ name }: Entry) =>
     name === id || (/^kobe-/.test(`${name}`) && `${name}-`.includes(`-${shortId(id)}-`))
   const pick = (list: readonly Entry[] | null | undefined, matches: (entry: Entry) => boolean) => {
@@ -58,7 +60,7 @@ export function entriesOf(config: Kubeconfig, { id, tokenHash }: LeaseMark) {
   }
   const cluster = pick(config.clusters, (entry) => String(entry.cluster?.server).endsWith(`/${id}`))
   const user = pick(config.users, (entry) =>
-    tokenHash === undefined ? cluster !== undefined && entry.name === cluster.name : hashOf(entry) === tokenHash,
+    tokenHash === undefined ? cluster !== undefined && entry.name === cluster.name : [tokenHash, ...formerHashes].includes(hashOf(entry)),
   )
   const context = pick(config.contexts, (entry) => {
     const matches = [

@@ -64,12 +64,15 @@ export async function checkKubeconfig(path: string): Promise<void> {
   await configOf(read(path))
 }
 
-/** Merges the lease's entries into the file under the name `stem`, with a number appended if that name is taken. */
-export async function addLease(path: string, lease: LeaseKubeconfig, stem: string): Promise<void> {
+/**
+ * Merges the lease's entries into the file under the name `stem`, with a number appended if that name is taken.
+ * The entries that `earlier` identifies are replaced, even if they have another token.
+ */
+export async function addLease(path: string, lease: LeaseKubeconfig, stem: string, earlier: LeaseMark = { id: lease.id }): Promise<void> {
   const merge = async () => {
     const file = read(path)
     const config = await configOf(file)
-    const others = withoutLease(config, markOf(lease))
+    const others = withoutLease(withoutLease(config, earlier), markOf(lease))
     const merged = withLease(others, parse(lease.kubeconfig), stem, file.exists && !isMadeByKobe(config))
     saveFile(path, file.encode(await editYaml(file, merged)))
   }

@@ -7,12 +7,6 @@ type Operation = Omit<Answer<'getOperation'>, 'etaMs'>
 type RolloutRequest = Omit<Input<'planRolloutOfSettings'>['body'], 'type'>
 type Pace = Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'orderBy'>
 
-/** Returns why an ended operation cannot be resumed, or undefined if it can. */
-export function whyNotResumable({ type, strategy, phase, progress }: Operation): 'OtherKind' | 'Done' | undefined {
-  if (type !== 'Rollout' || strategy === 'Replace') return 'OtherKind'
-  return phase === 'Succeeded' && !progress?.skipped ? 'Done' : undefined
-}
-
 /**
  * Returns a request for the nodes that the rollout has not finished. The rollout's `overrides` of safety checks are not
  * copied, because they apply to a single operation.

@@ -40,7 +40,9 @@ export function waitsOf({ holds, nodes }: OperationReport): (Span & { node?: str
     .sort((a, b) => a.startMs - b.startMs)
 }
 
-export function gapsOf({ operation, from, durationMs }: OperationReport): (Span & { name: string; details: string })[] {
+/** Returns the times in which a workload was down. One that still is lasts until the report was made. */
+export function gapsOf(report: OperationReport): (Span & { name: string; details: string })[] {
+  const { operation, from, durationMs, openUntilMs = durationMs } = report
   return (operation.gaps?.items ?? [])
     .map(({ name, loses, since, seconds, ongoing, nodes, foreseen }) => {
       const startMs = Math.max(0, Date.parse(since) - Date.parse(from))
@@ -53,7 +55,7 @@ export function gapsOf({ operation, from, durationMs }: OperationReport): (Span 
       return {
         name,
         startMs,
-        durationMs: seconds === undefined ? durationMs - startMs : seconds * 1000,
+        durationMs: seconds === undefined ? openUntilMs - startMs : seconds * 1000,
         details: details.filter(Boolean).join('; '),
       }
     })

@@ -83,7 +83,7 @@ export function currentWaits({ hold, nodes }: Pick<Operation, 'hold' | 'nodes'>)
  * Reports whether the operation is frozen, on hold, or waiting for a node whose drain is obstructed. The remaining time
  * of such an operation cannot be estimated.
  */
-export const isBlocked = ({
+const isBlocked = ({
   phase,
   hold,
   nodes,
@@ -91,3 +91,13 @@ export const isBlocked = ({
   phase === 'Frozen' ||
   hold !== undefined ||
   nodes.some((node) => ['Claimed', 'Draining'].includes(node.step) && obstacleOf(node))
+
+/**
+ * Returns the milliseconds that the operation still needs, or undefined if that is unknown. A node that has waited for
+ * longer than the rest should take is stuck, whatever the estimate says.
+ */
+export function timeLeft(operation: Parameters<typeof isBlocked>[0] & Pick<Operation, 'eta'>, now: number): number | undefined {
+  const left = Date.parse(operation.eta ?? '') - now
+  const isStuck = (node: Node): boolean => isInProgress(node) && !!obstacleOf(node) && now - Date.parse(node.since) > left
+  return left >= 1_000 && !isBlocked(operation) && !operation.nodes.some(isStuck) ? left : undefined
+}

@@ -201,7 +201,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
     ),
   ),
   formerSettings: formerSettingsList(
-    'The settings that the nodes had before an unfinished rollout. They show the way back once no unchanged node is left.',
+    'The last settings that worked, of each group with an unfinished change. Going back leads to them.',
   ),
   notRestarted: optional(
     keyedList(

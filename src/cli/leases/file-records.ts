@@ -15,6 +15,8 @@ export interface FileRecord {
   /** The identity of the lease's holder. Records that were written by older versions of the CLI lack it. */
   readonly identity?: string | undefined
   readonly tokenHash?: string | undefined
+  /** The hashes of the replaced tokens that Kobe has written to this file. */
+  readonly formerHashes?: readonly string[] | undefined
   /** The lease's other names, which the server forgets when it deletes the lease. Older records lack them. */
   readonly alias?: string | undefined
   readonly profile?: string | undefined

@@ -80,12 +80,12 @@ export async function findLeaseIfAny(
   target: string | undefined,
   scope: LeaseScope,
   retries?: CallOptions,
-): Promise<{ readonly id: string; readonly shownPhase?: string | undefined } | undefined> {
+): Promise<{ readonly id: string; readonly shownPhase?: string | undefined; readonly isUnlisted?: true } | undefined> {
   const named = searchLeases(await leasesFor(context, target, retries), target, scope)
   const [only, ...others] = named
   // An argument that looks like an ID is passed on even if it is not in the list, because an ended lease may be missing
   // there. The server decides whether it exists.
-  if (only === undefined) return target?.startsWith('lease-') ? { id: target } : undefined
+  if (only === undefined) return target?.startsWith('lease-') ? { id: target, isUnlisted: true } : undefined
   if (others.length === 0) return { id: only.id }
   const rows = named.map(({ id, profile, phase, alias = '' }) => [id, profile, phase, alias])
   const chosen = await choose(context, 'Which lease?', rows)

@@ -33,12 +33,17 @@ export async function writeLeaseFile(context: CommandContext, lease: UsableLease
   const path = pathOf(context, given ?? join(kubeFolder(context), `${stem}.yaml`))
   const [identity, { addLease, markOf }] = await Promise.all([identityOf(api), writer()])
   const { alias, profile } = lease
-  const record = { endpoint: api.target.endpoint, path, identity, alias, profile, ...markOf(lease) }
-  const isKnown = readRecords(env).some((other) => isSameFile(record, other))
+  const mark = markOf(lease)
+  const earlier = readRecords(env).filter((other) => other.id === lease.id && other.path === path)
+  const hashes = new Set(earlier.flatMap(({ tokenHash = [], formerHashes = [] }) => [tokenHash, formerHashes].flat()))
+  const former = [...hashes].filter((hash) => hash !== mark.tokenHash)
+  const formerHashes = former.length > 0 ? former : undefined
+  const record = { endpoint: api.target.endpoint, path, identity, alias, profile, ...mark, formerHashes }
+  const isKnown = earlier.some((other) => isSameFile(record, other))
   // The file is recorded before it is written, because after a crash in between, an unrecorded file would never be cleaned up.
   await changeRecord(env, record, 'add')
   try {
-    await addLease(path, lease, stem)
+    await addLease(path, lease, stem, hashes.size > 0 ? record : undefined)
   } catch (error) {
     if (!isKnown) await changeRecord(env, record, 'forget')
     throw error
@@ -63,7 +68,8 @@ export function recordedFiles({ env }: CommandContext, { target }: KobeApi): rea
 
 /** Returns the kubeconfig files of these leases: the recorded ones, and those in `~/.kube` that are named after a lease. */
 export function filesOf(context: CommandContext, api: KobeApi, ids: readonly string[]): readonly FileRecord[] {
-  const recorded = recordedFiles(context, api).filter(({ id }) => ids.includes(id))
+  // The endpoint is not compared, because one Kobe may have several addresses, and the ID of a lease is random.
+  const recorded = readRecords(context.env).filter(({ id }) => ids.includes(id))
   const folder = kubeFolder(context)
   const named = (existsSync(`${folder}/`) ? readdirSync(folder) : []).flatMap((name) =>
     ids

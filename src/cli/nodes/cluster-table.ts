@@ -119,6 +119,7 @@ const nodeRow = ({
   step,
   outOfDate,
   restartRequired,
+  unread,
 }: NodeRow): string[] => [
   name,
   group,
@@ -127,5 +128,7 @@ const nodeRow = ({
   ready === undefined ? '-' : ready && machine !== 'Stopped' ? 'yes' : 'no',
   cordon === 'none' ? '-' : cordon,
   step ?? '-',
-  outOfDate.concat(restartRequired === undefined ? [] : `restart required: ${restartRequired}`).join('; ') || '-',
+  [...outOfDate, restartRequired && `restart required: ${restartRequired}`, unread && ageOf(unread)].filter(Boolean).join('; ') || '-',
 ]
+
+const ageOf = ({ knownAt }: NonNullable<NodeRow['unread']>): string => (knownAt ? `as of ${knownAt}` : 'unknown')

@@ -30,13 +30,11 @@ export function printPlan(context: CommandContext, plan: RolloutPlan, subject?: 
     if (text) output.say(label.padEnd(LABEL_WIDTH), text, ALARMS.includes(label) ? 'busy' : 'plain')
 }
 
-function describeNoBatches({ leftOut, settingsChanges, notes }: RolloutPlan): string {
+function describeNoBatches({ leftOut, effect, notes }: RolloutPlan): string {
   if (leftOut.length > 0) return 'No node can be rolled: see LEFT OUT below.'
   if (notes.some(({ reason }) => reason === 'PreflightFailed'))
     return 'No node is left to roll, but the run would wait before it ends: see the warnings below.'
-  return settingsChanges
-    ? `No node changes, but the stored settings do: ${settingsChanges.join('; ')}.`
-    : 'Nothing to roll.'
+  return effect ? `No node changes, but ${effect}.` : 'Nothing to roll.'
 }
 
 function summaryOf(
@@ -214,7 +212,8 @@ const durationOf = (plan: RolloutPlan): string =>
 /** Prints the short summary of a plan that is shown before an operation starts. */
 export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, type = 'Rollout'): void {
   const { cluster, batches, totalNodes } = plan
-  const nothing = awaitedAnswers(plan) ?? `no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`
+  const but = plan.effect ? `, but ${plan.effect}` : ''
+  const nothing = awaitedAnswers(plan) ?? `no node to ${type === 'Rollout' ? 'update or restart' : 'change'}${but}`
   const work = `${plural(totalNodes, 'node')} in ${plural(batches.length, 'batch', 'batches')}, ${durationOf(plan)}`
   output.line(`${cluster}: ${totalNodes === 0 ? nothing : work}`)
   for (const { group, names, most } of groupsOf(batches)) {

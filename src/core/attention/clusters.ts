@@ -1,8 +1,9 @@
 /** Lists the problems of a managed cluster and its latest operation that need a person's attention. */
 
+import { namesOfOngoingGaps } from '../nodes/gaps/report-gaps.ts'
 import { withoutCodes } from '../../api/causes.ts'
 import { remedyInTwoParts, remedyOfFreeze } from '../../api/remedy.ts'
-import { parseTimestamp } from '../../api/timestamp.ts'
+import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -43,7 +44,7 @@ export function clusterAttention(
 ): Attention[] {
   const { name } = cluster.metadata
   const subject = { cluster, name, operation, now }
-  const causes = [health, freezes, longHold, outcome, earlierFailure, leftovers].flatMap((rule) => rule(subject))
+  const causes = [health, outages, freezes, longHold, outcome, earlierFailure, leftovers].flatMap((rule) => rule(subject))
   // Blocked automatic work is reported only if there is no other warning or error, because such a problem is often what blocks it.
   return (causes.some(({ severity }) => severity !== 'note') ? causes : [...causes, ...blockedPolicy(subject)]).map(
     (found) =>
@@ -85,6 +86,26 @@ function health({ cluster: { metadata, status }, name }: Subject): Found[] {
   }
   if (findCondition(status?.conditions, ConditionType.Stalled) === undefined) return []
   return [{ ...found, severity: 'warning', title: `Cluster ${name} is in state ${status?.state}` }]
+}
+
+/** Reports the workloads that an ended operation has left down, for as long as they are. A running operation shows its own. */
+function outages({ name, operation }: Subject): Found[] {
+  const { gaps, finishedAt } = operation?.status ?? {}
+  const down = namesOfOngoingGaps(gaps)
+  if (operation === undefined || finishedAt === undefined || down.length === 0) return []
+  const starts = (gaps?.items ?? []).flatMap(({ ongoing, since }) => (ongoing ? Date.parse(since) : []))
+  return [
+    {
+      name: 'outage',
+      severity: 'error',
+      title: `${down.length === 1 ? 'A workload' : 'Workloads'} of cluster ${name} ${down.length === 1 ? 'is' : 'are'} down`,
+      reason: NodeReason.DamageRemains,
+      cause: `${someOf(down)} went down during ${operation.metadata.name}, and ${down.length === 1 ? 'is' : 'are'} not back`,
+      objects: down.map((workload) => ({ kind: 'Workload', name: workload })),
+      since: formatTimestamp(Math.min(...starts)),
+      command: `kobe node report ${operation.metadata.name}`,
+    },
+  ]
 }
 
 function freezes({ cluster, name, operation }: Subject): Found[] {

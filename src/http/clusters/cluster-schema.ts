@@ -222,6 +222,11 @@ const clusterFields = {
   conditions: optional(array('Absent when there are none.', ConditionView)),
 }
 
+export const Unread = object("Set while the provider does not answer. The node's differences are then the last known ones.", {
+  cause: text('Why its machine cannot be read.'),
+  knownAt: optional(text('When it was last read (RFC 3339). Without this field, its differences are unknown.')),
+})
+
 const NodeView = object(
   'One node.',
   {
@@ -240,6 +245,7 @@ const NodeView = object(
     ),
     marked: optional(flag('Whether an operation has marked it.')),
     outOfDate: array('Why a rollout would restart it; empty if it is up to date.', text('One difference.')),
+    unread: optional(Unread),
     restartRequired: optional(text('How it requests a restart; absent if it does not.')),
     step: optional(choice(NODE_STEPS, 'Its step in the current operation.')),
     since: optional(text('When it entered that step (RFC 3339).')),

@@ -74,6 +74,10 @@ export const RolloutPlanView = object(
         message: text('A sentence.'),
       }),
     ),
+    canStart: optional(
+      flag('Whether the request would be accepted. While the cluster cannot be read, an accepted rollout waits.'),
+    ),
+    effect: optional(text('What the rollout would do although it changes no node.')),
     groups: array(
       'Every group.',
       object('One group.', {

@@ -1,5 +1,8 @@
 /** Converts a rollout plan to the form in which the HTTP API returns it. */
 
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../base/some-of.ts'
+import type { RolloutRequest } from '../../core/nodes/state/cluster-insight.ts'
 import { hash } from 'node:crypto'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
@@ -22,14 +25,30 @@ function digestOf(
   return hash('sha256', canonicalJson([metadata.uid, changes.sort(), spec.nodeGroups, harm])).slice(0, 16)
 }
 
+/** New settings are refused while the provider cannot validate them. A rollout without any begins, and waits. */
+const waitsForData = (asked: RolloutRequest | undefined): boolean =>
+  asked !== undefined && asked.settings === undefined && (asked.type ?? 'Rollout') === 'Rollout'
+
+function effectOf({ notes, settingsChanges }: RolloutPlan): string | undefined {
+  const released = notes.flatMap(({ reason, about }) => (reason === NodeReason.LeftoverReleased && about?.name) || [])
+  const effects = [
+    released.length > 0 && `${someOf(released)} ${released.length === 1 ? 'is' : 'are'} put back in use`,
+    settingsChanges && `the stored settings change: ${settingsChanges.join('; ')}`,
+  ].filter(Boolean)
+  return effects.length === 0 ? undefined : effects.join(', and ')
+}
+
 export function requireShownPlan(digest: string, plan: RolloutPlan, cluster: ManagedCluster): void {
   if (digest !== digestOf(plan, cluster)) throw new ApiError('plan_changed', { field: 'planDigest' })
 }
 
 /** Returns the API's view of a plan. Its read-only arrays are copied, because the response schema's types are mutable. */
-export function rolloutPlanView(plan: RolloutPlan, cluster: ManagedCluster): RolloutPlanView {
+export function rolloutPlanView(plan: RolloutPlan, cluster: ManagedCluster, asked?: RolloutRequest): RolloutPlanView {
+  const effect = plan.totalNodes === 0 ? effectOf(plan) : undefined
   return {
     ...plan,
+    canStart: plan.refused === undefined || (plan.refused.reason === NodeReason.NoData && waitsForData(asked)),
+    ...(effect && { effect }),
     digest: digestOf(plan, cluster),
     groups: [...plan.groups],
     batches: plan.batches.map(batchView),

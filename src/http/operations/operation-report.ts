@@ -53,6 +53,9 @@ export const OperationReport = object(
     changes: array('How the nodes differed from what was wanted; at most 20.', text('A group and one difference.')),
     from: text('When the timeline begins (RFC 3339).'),
     durationMs: SPAN.durationMs,
+    openUntilMs: optional(
+      count('If a gap outlasts the operation: when this report was made, in milliseconds after `from`.'),
+    ),
     nodes: array('By their start. A node that was tried again is listed again.', TurnView),
     holds: array(
       'When the operation took no further node down.',
@@ -106,6 +109,7 @@ export function operationReport(
     changes: [...changes],
     from: new Date(from).toISOString(),
     durationMs: span(from).durationMs,
+    ...(outlastsItsOperation(view) && { openUntilMs: span(from, Math.max(now, end)).durationMs }),
     nodes,
     holds: holds.map(({ kind, cause, from: start, to }) => ({ kind, cause, ...span(start, to) })),
     ...(verdicts && {
@@ -116,6 +120,9 @@ export function operationReport(
     omissions: omissionsOf(view, nodes, recorded),
   }
 }
+
+const outlastsItsOperation = ({ ended, gaps }: OperationView): boolean =>
+  ended && gaps?.items?.some(({ ongoing }) => ongoing) === true
 
 type Span = Pick<TurnView, 'startMs' | 'durationMs'>
 

@@ -1,5 +1,6 @@
 /** Defines the request and response schemas of the operation routes, whose field names are in camelCase. */
 
+import { formerSettingsList } from '../../api/v1alpha1/operation-result.ts'
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { ForcedPodsSchema } from '../../api/v1alpha1/availability-status.ts'
@@ -91,6 +92,13 @@ export const OperationView = object(
     reason: optional(text('Stable reason code for its current state.')),
     message: optional(text('Human-readable status.')),
     remedy: optional(text('What to do about a failure or a freeze, as a sentence with commands in backticks.')),
+    recovery: optional(
+      object("How you can go on from it. It is set only for the cluster's last operation, and for a frozen rotation.", {
+        resume: optional(flag('A rollout with the same request continues it, as `kobe node rollout --resume` does.')),
+        goBack: formerSettingsList('The last settings that worked. A rollout or rotation to them takes it back.'),
+        cutShort: optional(flag('It was cancelled before every node had its change.')),
+      }),
+    ),
     hold: optional(HoldSchema),
     gaps: optional(Type.Omit(GapsSchema, ['forecast'])),
     forcedPods: optional(ForcedPodsSchema),

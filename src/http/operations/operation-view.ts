@@ -1,4 +1,6 @@
 /** Converts a NodeOperation to the form in which the HTTP API returns it. */
+import { afterCancellation } from '../../api/remedy.ts'
+import { recoveryOf } from './recovery.ts'
 import { remedyText } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
@@ -20,6 +22,7 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
   const { metadata, spec } = operation
   const status = presentStatus(operation, cluster)
   const ended = hasEnded(operation)
+  const recovery = recoveryOf(operation, cluster)
   return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
@@ -32,7 +35,8 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
     state: status.state,
     reason: reasonOf(operation),
     message: status.message,
-    remedy: remedyView(operation, cluster),
+    remedy: remedyView(operation, cluster, recovery),
+    recovery,
     hold: status.hold,
     gaps: status.gaps && withoutForecast(status.gaps),
     forcedPods: status.forcedPods,
@@ -74,11 +78,17 @@ export function nodesOf(operation: NodeOperation): readonly OperationNode[] {
 }
 
 /**
- * Returns advice on what to do about a failed or frozen operation. If a later operation has started, it points to the
+ * Returns advice on what to do about a failed, frozen or cancelled operation. If a later operation has started, it points to the
  * cluster's status instead, because `--resume` would continue that later operation.
  */
-function remedyView(operation: NodeOperation, cluster: ManagedCluster | undefined): string | undefined {
-  const remedy = remedyText(remedySubjectOf(operation))
+function remedyView(
+  operation: NodeOperation,
+  cluster: ManagedCluster | undefined,
+  { goBack, cutShort }: OperationView['recovery'] = {},
+): string | undefined {
+  const stored = remedySubjectOf(operation)
+  const subject = goBack && stored.result ? { ...stored, result: { ...stored.result, formerSettings: goBack } } : stored
+  const remedy = cutShort ? afterCancellation(subject) : remedyText(subject)
   const later = remedy === undefined || isRefused(operation) ? undefined : laterOperation(operation, cluster)
   if (later === undefined) return remedy
   return `see \`kobe node status ${operation.spec.clusterRef.name}\`, because ${later} has started since`

@@ -7,7 +7,7 @@ import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
 import { LEASE_PHASES } from '../../api/v1alpha1/phases.ts'
-import { ClusterView } from '../clusters/cluster-schema.ts'
+import { ClusterView, Unread } from '../clusters/cluster-schema.ts'
 import { JobView } from '../leases/lease-schema.ts'
 import { OperationView } from '../operations/operation-schema.ts'
 import { PoolView } from '../pools/pool-schema.ts'
@@ -68,6 +68,7 @@ const LeaseItem = object('One lease.', {
   message: optional(text('Why it waits, why its cluster is not ready, or why it has ended.')),
   endedUnasked: optional(flag('It has ended, and its holder did not release it.')),
   own: flag('Whether the caller holds it.'),
+  extensionsLeft: optional(count('How often the caller may still extend it.')),
   may: may(['use', 'extend', 'fork', 'release']),
 })
 
@@ -75,7 +76,7 @@ const ClusterItem = object('One managed cluster.', { ...ClusterView.properties, 
 
 const OperationItem = object('One operation.', {
   ...Type.Omit(OperationView, ['etaMs']).properties,
-  may: may(['cancel', 'stopWaiting']),
+  may: may(['cancel', 'stopWaiting', 'resume', 'goBack']),
 })
 
 const NodeItem = object('One node.', {
@@ -87,6 +88,7 @@ const NodeItem = object('One node.', {
   replaces: optional(text('For an extra machine of a rotation: the node that it replaces, while that still exists.')),
   cordoned: optional(flag('Whether it is cordoned.')),
   outdated: optional(text('Why a rollout would restart it; absent if it is up to date.')),
+  unread: optional(Unread),
 })
 
 const EventItem = object('One Event.', {

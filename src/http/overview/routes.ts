@@ -12,7 +12,8 @@ import { EVENT_STREAM } from '../server/schema.ts'
 import { eventSource } from './event-source.ts'
 import { createFeeds, type Entry, type Feed, type Feeds } from './feed.ts'
 import { type Collection, MAX_EVENTS, Overview, OverviewQuery } from './overview-schema.ts'
-import { cachedSources, nodeSource } from './sources.ts'
+import { nodeSource } from './node-source.ts'
+import { cachedSources, } from './sources.ts'
 
 const overviewRoute = routeSchemas({
   tags: ['status'],

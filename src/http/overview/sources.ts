@@ -17,7 +17,6 @@ import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
 import { maySeeAttention } from '../../core/attention/entry.ts'
 import { isActive, phaseOf } from '../../core/lease/lease-state.ts'
 import { endedByOperator } from '../../core/lease/trouble.ts'
-import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
 import { currentHash } from '../../core/pool/explain-members.ts'
 import { asServed } from '../../core/pool/gather-facts.ts'
 import { isGolden, toMember } from '../../core/pool/member.ts'
@@ -27,7 +26,6 @@ import { usefulCommands } from '../../core/pool/revisions/commands.ts'
 import { revisionOfMember } from '../../core/pool/revisions/history.ts'
 import { lineInForce } from '../../core/pool/schedule.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
-import { keyOf } from '../../kube/object-key.ts'
 import { verbsFor } from '../auth/cluster-access.ts'
 import { clusterView } from '../clusters/cluster-view.ts'
 import type { HttpDeps } from '../deps.ts'
@@ -69,7 +67,7 @@ export const watchCaches =
     changed()
   }
 
-const watchTime =
+export const watchTime =
   (clock: HttpDeps['clock'], intervalMs: number): Source['watch'] =>
   (changed, signal) => {
     const tick = (): void => {
@@ -176,10 +174,12 @@ function memberEntry(deps: HttpDeps, instance: ClusterInstance): Entry | Entry[]
   return sharedEntry(item, ({ rule }) => mayUsePool(rule, item.pool))
 }
 
+type LeaseRights = 'own' | 'may' | 'extensionsLeft'
+
 function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: ClusterLease): Entry {
   const { metadata, spec, status } = lease
   const { ready, message } = waitingOf(lease)
-  const item: Omit<Item<'leases'>, 'own' | 'may'> = omitUndefined({
+  const item: Omit<Item<'leases'>, LeaseRights> = omitUndefined({
     name: metadata.name,
     pool: spec.poolRef,
     phase: phaseOf(lease),
@@ -202,18 +202,19 @@ function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: Cluste
   })
   const pool = caches.pools.get(namespace, spec.poolRef)
   const canFork = pool !== undefined && supportsFork?.(pool) === true
-  return personalEntry<'leases', 'own' | 'may'>(item, (principal) => {
+  return personalEntry<'leases', LeaseRights>(item, (principal) => {
     if (!hasRight(principal, 'list', lease)) return undefined
     const { maxExtensions, maxConcurrentLeases } = principal.rule
     const mayNow = (right: LeaseRight) => isActive(lease) && hasRight(principal, right, lease)
     const isBound = item.phase === 'Bound'
+    const extensionsLeft = maxExtensions - (status?.extensionsCount ?? 0)
     const may = granted({
       use: isBound && mayNow('kubeconfig'),
-      extend: isBound && mayNow('extend') && (status?.extensionsCount ?? 0) < maxExtensions,
+      extend: isBound && mayNow('extend') && extensionsLeft > 0,
       fork: isBound && mayNow('fork') && canFork && maxConcurrentLeases > 1,
       release: mayNow('release'),
     })
-    return { own: isOwn(lease, principal), may }
+    return { own: isOwn(lease, principal), may, ...(may.includes('extend') && { extensionsLeft }) }
   })
 }
 
@@ -233,48 +234,13 @@ function operationEntry({ caches, namespace }: HttpDeps, operation: NodeOperatio
     const mayStart = verbsFor(item.type).every((verb) => mayOnCluster(rule, verb, item.cluster))
     const { cancel, stopWaiting } = operation.spec
     const maySteer = mayStart && !item.ended
-    return { may: granted({ cancel: maySteer && !cancel, stopWaiting: maySteer && cancel && !stopWaiting }) }
+    const steering = granted({ cancel: maySteer && !cancel, stopWaiting: maySteer && cancel && !stopWaiting })
+    return { may: [...steering, ...recoveriesFor(rule, item)] }
   })
 }
 
-/** How often a cluster's nodes are read again. Polling is needed because providers do not announce changes to their machines. */
-const MACHINES_MS = 30_000
-
-export function nodeSource(deps: HttpDeps, name: string): Source {
-  const { caches, clock, namespace, insight } = deps
-  const maySee = ({ rule }: Principal) => mayOnCluster(rule, 'view', name)
-  return {
-    watch(changed, signal) {
-      watchTime(clock, MACHINES_MS)(changed, signal)
-      const stops = [
-        caches.clusters.on(({ object }) => object.metadata.name === name && changed()),
-        deps.onNodesChange?.((key) => key === keyOf(namespace, name) && changed()),
-      ]
-      for (const stop of stops) if (stop !== undefined) signal.addEventListener('abort', stop)
-      changed()
-    },
-    async read() {
-      const cluster = caches.clusters.get(namespace, name)
-      const rows = cluster === undefined ? [] : await insight.nodes(cluster)
-      const spares = cluster?.status?.replacements?.filter(({ replaces }) => rows.some((row) => row.name === replaces))
-      const replaced = new Map(spares?.map((one) => [one.name, one.replaces]))
-      return rows.map((row) => sharedEntry(nodeItem(row, replaced.get(row.name)), maySee))
-    },
-  }
-}
-
-function nodeItem(
-  { name, group, zone, ready, machine, cordon = 'none', ...row }: NodeRow,
-  replaces?: string,
-): Item<'nodes'> {
-  return omitUndefined({
-    name,
-    group,
-    zone,
-    ready,
-    machine: ready && machine === 'Running' ? undefined : machine,
-    replaces,
-    cordoned: cordon !== 'none' || undefined,
-    outdated: [...row.outOfDate, row.restartRequired ?? []].flat().join('; ') || undefined,
-  })
+function recoveriesFor(rule: Principal['rule'], { cluster, recovery = {} }: Pick<Item<'operations'>, 'cluster' | 'recovery'>) {
+  const mayRoll = (withSettings: boolean): boolean =>
+    verbsFor('Rollout', withSettings).every((verb) => mayOnCluster(rule, verb, cluster))
+  return granted({ resume: recovery.resume === true && mayRoll(false), goBack: recovery.goBack !== undefined && mayRoll(true) })
 }

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { shortDuration } from '../../base/short-duration.ts'
+import { elapsed, shortDuration } from '../../base/short-duration.ts'
 import { parameter, setParameter } from '../route.ts'
 import { now } from '../time.ts'
 import { Icon } from './icon.tsx'
@@ -86,12 +86,15 @@ export const Remarks = ({ lines }: { lines: readonly string[] }) =>
     </Notice>
   )
 
+/** Below this, leaving out the seconds would change a duration by more than a tenth. */
+const WITH_SECONDS_MS = 600_000
+
 /** Shows how long ago `at` was or, with `future`, how long it is until then. */
 export function Elapsed({ at, future }: { at: string; future?: boolean }) {
   const ms = (now.value - Date.parse(at)) * (future ? -1 : 1)
   return (
     <time dateTime={at} title={new Date(at).toString()}>
-      {shortDuration(ms)}
+      {ms < WITH_SECONDS_MS ? elapsed(ms) : shortDuration(ms)}
     </time>
   )
 }

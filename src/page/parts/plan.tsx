@@ -12,8 +12,13 @@ import { Prose, Sentence } from './prose.tsx'
 export type Plan = Answer<'planRollout'>
 type PlannedNode = Plan['batches'][number]['nodes'][number]
 
-export const canStart = ({ refused, totalNodes, settingsChanges }: Plan): boolean =>
-  refused === undefined && (totalNodes > 0 || settingsChanges !== undefined)
+const isFreeze = ({ reason }: Plan['notes'][number]): boolean => reason === 'Frozen'
+
+/** Says what has become of an operation that was created from this plan. */
+export const describeStart = ({ name }: { name: string }, { notes, refused }: Plan): string =>
+  notes.some(isFreeze)
+    ? `${name} waits until the cluster is unfrozen.`
+    : `${name} ${refused ? 'waits until Kobe can read the cluster' : 'has started'}.`
 
 /** With `scrolls`, the plan moves to the top of its dialog. Below a form, it would lie under the buttons on a small screen. */
 export function PlanPreview({ plan, scrolls }: { plan: Plan; scrolls?: boolean }) {
@@ -25,10 +30,16 @@ export function PlanPreview({ plan, scrolls }: { plan: Plan; scrolls?: boolean }
     heading.current?.focus()
     if (scrolls) heading.current?.scrollIntoView()
   }, [])
-  // Interruptions get notices of their own, because the user must see them and the list of remarks shows only its first few.
-  const interruptions = notes.filter(({ reason }) => reason === 'Interruption')
+  // These get notices of their own, because the user must see them and the list of remarks shows only its first few.
+  const urgent = notes.filter((note) => note.reason === 'Interruption' || isFreeze(note))
+  const waits = [...new Set(batches.flatMap(({ waitsFor }) => waitsFor))]
+  const isRemark = (note: Plan['notes'][number]): boolean =>
+    note.level !== 'Debug' &&
+    !urgent.includes(note) &&
+    !(plan.effect && note.reason === 'LeftoverReleased') &&
+    !waits.some((wait) => note.message.endsWith(wait))
   const remarks = [
-    ...notes.filter((note) => note.level !== 'Debug' && !interruptions.includes(note)).map(({ message }) => message),
+    ...notes.filter(isRemark).map(({ message }) => message),
     ...groups.flatMap(({ name, skipped }) => (skipped ? `${name}: ${skipped}` : [])),
     ...byCause(leftOut.map(({ node, message }) => ({ name: node, message }))),
   ]
@@ -36,19 +47,19 @@ export function PlanPreview({ plan, scrolls }: { plan: Plan; scrolls?: boolean }
   return (
     <div class="plan">
       <h3 ref={heading} tabIndex={-1}>
-        {totalNodes === 0 ? 'No node would change' : `${size}, ${duration}`}
+        {totalNodes === 0 ? (refused ? 'There is no plan' : 'No node would change') : `${size}, ${duration}`}
       </h3>
       {refused && (
-        <Notice tone="bad">
-          The rollout cannot start now: <Prose text={refused.message} />
+        <Notice tone={plan.canStart ? 'warn' : 'bad'}>
+          The rollout {plan.canStart ? 'would wait' : 'cannot start now'}: <Prose text={refused.message} />
         </Notice>
       )}
-      {totalNodes === 0 && plan.settingsChanges && (
-        <p>
-          <Prose text={`Only the stored settings change: ${plan.settingsChanges.join('; ')}.`} />
-        </p>
-      )}
-      {interruptions.map(({ message }) => (
+      {plan.effect && (
+<p>
+<Sentence text={plan.effect} />
+</p>
+)}
+      {urgent.map(({ message }) => (
         <Notice key={message} tone="warn">
           <Sentence text={message} />
         </Notice>
@@ -59,8 +70,18 @@ export function PlanPreview({ plan, scrolls }: { plan: Plan; scrolls?: boolean }
   )
 }
 
+/** Numbers the batches, and leaves each wait only with the first one that has it. */
+function numbered(batches: Plan['batches']) {
+  const told = new Set<string>()
+  return batches.map((batch, index) => ({
+    ...batch,
+    name: `${index + 1}`,
+    waitsFor: batch.waitsFor.filter((wait) => !told.has(wait) && told.add(wait)),
+  }))
+}
+
 export const Batches = ({ batches, first }: { batches: Plan['batches']; first: number }) => (
-  <List class="batches" first={first} items={batches.map((batch, index) => ({ ...batch, name: `${index + 1}` }))}>
+  <List class="batches" first={first} items={numbered(batches)}>
     {({ name, nodes, waitsFor }) => (
       <>
         <span class="number">{name}</span>

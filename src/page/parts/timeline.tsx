@@ -8,6 +8,7 @@ type Events = readonly Item<'events'>[]
 
 function linkOf({ kind, about, pool, cluster }: Item<'events'>): string {
   if (kind === 'ClusterLease') return `#/leases?ended=1&q=${about}`
+  if (kind === 'NodeOperation') return `#/operations/${about}`
   return cluster ? `#/clusters/${cluster}` : pool ? `#/pools/${pool}` : '#/clusters'
 }
 

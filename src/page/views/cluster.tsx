@@ -6,7 +6,7 @@ import { Card, Elapsed, Empty, List, Loading, View } from '../parts/layout.tsx'
 import { Prose } from '../parts/prose.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { ClusterNotices, headingOf, Summary } from './clusters.tsx'
-import { mayResume, stoppedOperation } from './failed-operation.tsx'
+import { Recovery, stoppedOperation } from './failed-operation.tsx'
 import { FreezeAction } from './freeze.tsx'
 import { Nodes } from './nodes.tsx'
 import { kindOfOperation, Operation, stateOfOperation } from './operation.tsx'
@@ -34,7 +34,7 @@ export function Cluster({ name }: { name: string }) {
   const running = own.filter(({ ended }) => !ended)
   const stopped = stoppedOperation(cluster, own)
   const last = cluster.operation ? undefined : own.find((one) => one.name === cluster.lastOperation?.name)
-  const canResume = mayResume(cluster, stopped)
+  const canResume = last?.may.includes('resume') === true
   const steps = [
     ...(stopped?.nodes.filter(({ step }) => step === 'Failed') ?? []),
     ...running.flatMap((operation) => operation.nodes),
@@ -49,6 +49,11 @@ export function Cluster({ name }: { name: string }) {
       {last && last !== stopped && (
         <section class="card" aria-label="Last operation">
           <Summary operation={last} cluster={cluster} />
+          {last.may.length > 0 && (
+            <div class="tools">
+              <Recovery operation={last} cluster={cluster} />
+            </div>
+          )}
         </section>
       )}
       <Nodes cluster={cluster} nodes={nodes} steps={steps} wereRestored={stopped?.reason === 'Restored'} />

@@ -46,10 +46,17 @@ interface NoticesProps {
 
 export const ClusterNotices = ({
   cluster,
-  cluster: { frozen, lastError, policy, healthChecks = [] },
+  cluster: { frozen, lastError, policy, healthChecks = [], conditions = [] },
   shown,
 }: NoticesProps) => (
   <>
+    {conditions
+      .filter(({ type, reason }) => type === 'Ready' && reason === 'NoData')
+      .map(({ message = '' }) => (
+        <Notice key={message} tone="bad">
+          Kobe cannot read this cluster, and shows what it last knew: <Prose text={withoutCodes(message)} />
+        </Notice>
+      ))}
     {frozen !== undefined && shown?.phase !== 'Frozen' && (
       <Notice tone="warn">
         <Prose text={describeFreeze(cluster) ?? ''} />
@@ -175,7 +182,7 @@ export function entryWithRecovery(entry: Shown, { clusters = [], operations = []
   const cluster = clusters.find(({ name }) => name === entry.cluster)
   if (!cluster?.may.includes('rollout')) return entry
   const isOfFreeze = entry.command === `kobe node unfreeze ${cluster.name}`
-  const frozen = operations.find(({ name, hold }) => name === cluster.operation?.name && hold?.formerSettings)
+  const frozen = operations.find(({ name, recovery }) => name === cluster.operation?.name && recovery?.goBack)
   if (isOfFreeze && (frozen === undefined || entry.severity === 'note'))
     return { ...entry, button: 'Unfreeze', tools: <FreezeAction cluster={cluster} /> }
   const operation = isOfFreeze ? frozen : entry.name.endsWith('/outcome') && stoppedOperation(cluster, operations)

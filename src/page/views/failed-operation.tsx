@@ -6,20 +6,20 @@ import { remedyOf, resumeCommand } from '../../api/remedy.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/operations.ts'
-import { paceOf, restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
+import { paceOf, restOfRollout } from '../../client/resume-rollout.ts'
+import { describeSettings, type FormerSettings } from '../../wording/describe-settings.ts'
 import type { Item } from '../live.ts'
 import { Action, type Submission } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { enteredLimit, LimitField } from '../parts/limit-field.tsx'
-import { canStart, type Plan, PlanPreview } from '../parts/plan.tsx'
+import { describeStart, type Plan, PlanPreview } from '../parts/plan.tsx'
 import { PreviewDialog } from '../parts/preview-dialog.tsx'
-import { Prose, Sentence } from '../parts/prose.tsx'
+import { Sentence } from '../parts/prose.tsx'
 import { call } from '../session.ts'
 import { describeFreeze, unfreeze } from './freeze.tsx'
 
 type ClusterItem = Item<'clusters'>
 type OperationItem = Item<'operations'>
-type FormerSettings = NonNullable<NonNullable<OperationItem['result']>['formerSettings']>[number]
 
 interface Props {
   readonly operation: OperationItem
@@ -27,14 +27,6 @@ interface Props {
 }
 
 const GO_BACK = 'Go back'
-
-/** Returns true if a cancellation has left some nodes of a rollout or an upgrade changed and others not, or its new settings unapplied. */
-const isCutShort = ({ phase, refused, type, progress }: OperationItem): boolean =>
-  phase === 'Cancelled' &&
-  !refused &&
-  (type === 'Rollout' || type === 'Upgrade') &&
-  progress !== undefined &&
-  progress.done < progress.total
 
 /** Returns true if the operation's phase is Succeeded, although nodes that it was to change are left. */
 export const hasLeftNodesOut = ({ phase, progress, result }: Omit<OperationItem, 'may'>): boolean =>
@@ -50,27 +42,20 @@ export function stoppedOperation(
   operations: readonly OperationItem[],
 ): OperationItem | undefined {
   const last = operation === undefined ? operations.find(({ name }) => name === lastOperation?.name) : undefined
-  return last && (last.phase === 'Failed' || isCutShort(last) || hasLeftWork(last)) ? last : undefined
+  return last && (last.phase === 'Failed' || last.recovery?.cutShort || hasLeftWork(last)) ? last : undefined
 }
-
-export const mayResume = ({ may }: ClusterItem, stopped: OperationItem | undefined): boolean =>
-  stopped?.ended === true && may.includes('rollout') && whyNotResumable(stopped) === undefined
-
-/** Returns the settings to which this user can take the cluster back. */
-const wayBack = ({ result, hold }: OperationItem, { may }: ClusterItem): FormerSettings[] | undefined =>
-  may.includes('set') && may.includes('rollout') ? (result ?? hold)?.formerSettings : undefined
 
 /**
  * Returns the remedy with the names of the buttons that stand beside it. The server's remedy names commands, and is
  * kept for a user who has no button.
  */
 export function nextStep(operation: OperationItem, cluster: ClusterItem): string | undefined {
-  const { remedy, phase } = operation
-  const back = wayBack(operation, cluster) && `choose ${GO_BACK}`
-  const resume = mayResume(cluster, operation) && 'choose Resume'
+  const { remedy, phase, may, recovery } = operation
+  const back = may.includes('goBack') && `choose ${GO_BACK}`
+  const resume = may.includes('resume') && 'choose Resume'
   const either = (...steps: (string | false | undefined)[]): string => steps.filter(Boolean).join('; or ')
   const finish = resume || `run \`${resumeCommand(operation)}\` to finish it`
-  if (isCutShort(operation)) return either(finish, back)
+  if (recovery?.cutShort) return back || resume ? either(finish, back) : remedy
   if (hasLeftWork(operation)) return `remove the cause, then ${finish}`
   const advice = remedyOf(operation)?.advice
   const onward = phase === 'Frozen' ? mayUnfreeze(cluster) && 'choose Unfreeze' : resume
@@ -104,12 +89,12 @@ export function Trouble({ operation, cluster }: Props) {
 
 /** The buttons that continue a stopped rollout, or take its change of settings back. */
 export function Recovery({ operation, cluster }: Props) {
-  const former = wayBack(operation, cluster)
+  const former = operation.may.includes('goBack') ? operation.recovery?.goBack : undefined
   const GoBack = former?.some(({ image }) => image) ? RotateBackDialog : GoBackDialog
   return (
     <>
       {former && <Action label={GO_BACK} dialog={<GoBack operation={operation} cluster={cluster} former={former} />} />}
-      {mayResume(cluster, operation) && (
+      {operation.may.includes('resume') && (
         <Action label="Resume" primary dialog={<ResumeDialog operation={operation} cluster={cluster} />} />
       )}
     </>
@@ -137,22 +122,24 @@ interface RolloutProps {
   readonly children: ComponentChildren
 }
 
+const canConfirm = ({ canStart }: Plan): boolean => canStart === true
+
 const PlannedRollout = ({ cluster, body, children, ...texts }: RolloutProps) => (
   <PreviewDialog
     {...texts}
     wide
     fields={<Limit cluster={cluster} body={body} />}
     read={(field) => call('planRolloutOfSettings', { params: { name: cluster.name }, body: withLimit(body, field) })}
-    canConfirm={canStart}
-    onConfirm={async ({ digest = '' }, { field, idempotencyKey }) => {
+    canConfirm={canConfirm}
+    onConfirm={async (plan, { field, idempotencyKey }) => {
       const request = {
         ...withLimit(body, field),
         cluster: cluster.name,
         type: 'Rollout',
         idempotencyKey,
-        planDigest: digest,
+        planDigest: plan.digest ?? '',
       } as const
-      return `${(await call('createOperation', { body: request })).name} has started.`
+      return describeStart(await call('createOperation', { body: request }), plan)
     }}
   >
     {(plan) => (
@@ -171,14 +158,8 @@ const ResumeDialog = ({ operation, cluster }: Props) => (
     title={`Resume the rollout of ${operation.cluster}?`}
     confirm="Resume"
   >
-    {operation.phase === 'Failed' && (
-      <Notice tone="warn">
-        <Prose
-          text={`The rollout will fail again unless this is repaired: ${withoutCodes(operation.result?.summary ?? operation.message ?? '')}`}
-        />
-      </Notice>
-    )}
-    <p>A new rollout continues with the same nodes and limits. It skips the nodes that are done.</p>
+    <p>A new rollout continues with the same nodes and limits. It skips the nodes that are done.
+{operation.phase === 'Failed' && ' Repair the cause of the failure first, or it fails again.'}</p>
   </PlannedRollout>
 )
 
@@ -194,11 +175,11 @@ const GoBackDialog = ({ operation, cluster, former }: GoBackProps) => (
       groups: former.map(({ group }) => group),
       settings: Object.fromEntries(former.map(({ group, ...settings }) => [group, settings])),
     }}
-    title={`Return ${cluster.name} to its former settings?`}
+    title={`Return ${cluster.name} to ${describeSettings(former)}?`}
     confirm={GO_BACK}
   >
     <p>
-      Kobe stores the settings that the nodes had before, and rolls the changed nodes back to them. A disk that has
+      Kobe stores these settings, which are the last that worked, and rolls the changed nodes back to them. A disk that has
       grown keeps its size.
     </p>
   </PlannedRollout>
@@ -234,7 +215,7 @@ function RotateBackDialog({ operation, operation: { cluster, phase }, cluster: s
       wide
       fields={<Limit cluster={shown} body={body} />}
       read={(field) => call('planRotation', { params, body: withLimit(body, field) })}
-      canConfirm={({ refused }) => refused === undefined}
+      canConfirm={canConfirm}
       onConfirm={onConfirm}
     >
       {(plan) => (

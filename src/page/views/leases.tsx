@@ -57,23 +57,25 @@ function Sections({ leases, mayLease }: { leases: readonly Lease[]; mayLease: bo
   if (shown.length === 0) return <NoMatch />
   return (
     <>
-      <Section title="In use" leases={shown.filter(({ phase }) => phase === 'Bound')} />
-      <Section title="Queue" leases={queue.sort((a, b) => (a.queuePosition ?? 0) - (b.queuePosition ?? 0))} />
-      <Section title="Ended" leases={shown.filter((lease) => !isActive(lease))} />
+      <Section title="In use" all={leases} leases={shown.filter(({ phase }) => phase === 'Bound')} />
+      <Section title="Queue" all={leases} leases={queue.sort((a, b) => (a.queuePosition ?? 0) - (b.queuePosition ?? 0))} />
+      <Section title="Ended" all={leases} leases={shown.filter((lease) => !isActive(lease))} />
     </>
   )
 }
 
-const Section = ({ title, leases }: { title: string; leases: readonly Lease[] }) =>
+const Section = ({ title, leases, all }: { title: string; leases: readonly Lease[]; all: readonly Lease[] }) =>
   leases.length === 0 ? null : (
     <Card title={title} badges={<span class="muted">{leases.length}</span>}>
       <List class="rows leases" items={leases}>
-        {(lease) => <Row lease={lease} />}
+        {(lease) => <Row lease={lease} all={all} />}
       </List>
     </Card>
   )
 
-function Row({ lease }: { lease: Lease }) {
+function Row({ lease, all }: { lease: Lease; all: readonly Lease[] }) {
+  const source = lease.from && all.find(({ name }) => name === lease.from)
+  const forks = all.filter(({ from, phase }) => from === lease.name && phase === 'Pending')
   return (
     <>
       <div>
@@ -85,7 +87,7 @@ function Row({ lease }: { lease: Lease }) {
           <a href={`#/pools/${lease.pool}`}>{lease.pool}</a>
           {lease.team && ` · team ${lease.team}`}
           {lease.alias && ` · ${lease.name}`}
-          {lease.from && ` · fork of ${lease.from}`}
+          {lease.from && ` · fork of ${source ? nameOf(source) : lease.from}`}
           {lease.job && ' · '}
           {lease.job && (
             <a href={lease.job.url} title={lease.job.url} target="_blank" rel="noreferrer">
@@ -99,7 +101,7 @@ function Row({ lease }: { lease: Lease }) {
         {lease.holder}
       </span>
       <Timing lease={lease} />
-      <Actions lease={lease} />
+      <Actions lease={lease} forks={forks} />
       {lease.url && (
         <p class="whole">
           <a href={lease.url} target="_blank" rel="noreferrer">
@@ -133,7 +135,7 @@ function Timing({ lease: { phase, createdAt, boundAt, expiresAt, queuePosition }
   )
 }
 
-function Actions({ lease }: { lease: Lease }) {
+function Actions({ lease, forks }: { lease: Lease; forks: readonly Lease[] }) {
   const { may } = lease
   return (
     <div class="tools">
@@ -144,7 +146,7 @@ function Actions({ lease }: { lease: Lease }) {
       )}
       {may.includes('extend') && <Action label="Extend" dialog={<ExtendDialog lease={lease} />} />}
       {may.includes('fork') && <Action label="Fork" dialog={<ForkDialog lease={lease} />} />}
-      {may.includes('release') && <Action label="Release" dialog={<ReleaseDialog lease={lease} />} />}
+      {may.includes('release') && <Action label="Release" dialog={<ReleaseDialog lease={lease} forks={forks} />} />}
     </div>
   )
 }

@@ -3,7 +3,8 @@ import { plural } from '../../base/plural.ts'
 import type { Item } from '../live.ts'
 import { Badge, lookOf, wordsOf } from '../parts/badge.tsx'
 import { Icon } from '../parts/icon.tsx'
-import { Card, Empty, Filter, List, Loading, NoMatch, Remarks } from '../parts/layout.tsx'
+import { Card, Empty, Filter, List, Loading, NoMatch, Notice, Remarks } from '../parts/layout.tsx'
+import { Sentence } from '../parts/prose.tsx'
 import { filtered, parameter } from '../route.ts'
 
 type Group = Item<'clusters'>['groups'][number]
@@ -13,11 +14,12 @@ type Node = Item<'nodes'> & { readonly state: string }
 /** The most nodes that are drawn as large tiles. A larger group gets small tiles. */
 const MAX_LARGE_TILES = 36
 
-function stateOf({ ready, machine, cordoned, outdated }: Item<'nodes'>): string {
+function stateOf({ ready, machine, cordoned, outdated, unread }: Item<'nodes'>): string {
   if (machine !== undefined && machine !== 'Running') return machine
   if (ready === false) return 'Not ready'
   if (cordoned) return 'Cordoned'
   if (outdated) return 'Outdated'
+  if (unread && unread.knownAt === undefined) return 'Unknown'
   return ready ? 'Ready' : (machine ?? 'Unknown')
 }
 
@@ -35,6 +37,7 @@ export function Nodes({ cluster, nodes, steps, wereRestored }: NodesProps) {
     const [step, own] = [stepOf.get(node.name), stateOf(node)]
     return { ...node, state: wereRestored && step === 'Failed' && own === 'Outdated' ? 'Restored' : (step ?? own) }
   })
+  const unread = all.find((node) => node.unread)?.unread
   const zones = [...new Set(all.map(({ zone }) => zone))].sort()
   const shown = filtered(all, ({ name, group, zone, state }) => [
     name,
@@ -50,6 +53,11 @@ export function Nodes({ cluster, nodes, steps, wereRestored }: NodesProps) {
         <Empty title="No nodes are known">
           Kobe may not reach the cluster or its provider. <code>kobe cluster show {cluster.name}</code> says why.
         </Empty>
+      )}
+      {unread && (
+        <Notice tone="warn">
+          <Sentence text={`${unread.cause}. ${unread.knownAt ? `Their settings are shown as of ${unread.knownAt}` : 'Their settings are unknown'}`} />
+        </Notice>
       )}
       {all.length > 0 && shown.length === 0 && <NoMatch />}
       <Remarks
@@ -111,7 +119,7 @@ function Settings({ group, nodes }: { group: Group; nodes: readonly Node[] }) {
           {plural(length, 'node')}: {difference}
         </p>
       ))}
-      <p class="muted">{met.join(' · ')}</p>
+      {!nodes.some(({ unread }) => unread && !unread.knownAt) && <p class="muted">{met.join(' · ')}</p>}
     </>
   )
 }

@@ -34,13 +34,13 @@ const TONES: Readonly<Record<string, string>> = {
   Drain: 'held',
   Change: 'busy',
   Verify: 'good',
-  Held: 'warn',
+  'Held or left out': 'warn',
   'Failure or gap': 'bad',
 }
 const STEP_TONES = new Map(
   Object.entries(STAGES).flatMap(([stage, steps]) => steps.map((step) => [step, TONES[stage]])),
 )
-const toneOf = ({ step }: Turn['steps'][number]): string => STEP_TONES.get(step) ?? 'bad'
+const toneOf = ({ step }: Turn['steps'][number]): string => STEP_TONES.get(step) ?? (step === 'Skipped' ? 'warn' : 'bad')
 
 /** The most nodes that each get a row. More are drawn as one chart, followed by rows for the unfinished and slowest nodes. */
 const MAX_ROWS = 30
@@ -50,8 +50,8 @@ export function Report({ name }: { name: string }) {
   const live = operations?.find((one) => one.name === name)
   const { answer: report, problem } = usePolled(
     () => call('getOperationReport', { params: { name } }),
-    ({ operation, nodes }) => (operation.ended ? undefined : Math.max(2_000, nodes.length * 20)),
-    // An outage can outlast its operation, whose report is no longer polled by then.
+    ({ operation, nodes, openUntilMs }) => (operation.ended && openUntilMs === undefined ? undefined : Math.max(2_000, nodes.length * 20)),
+    // The end of an outage that has outlasted its operation is shown without waiting for the next poll.
     `${live?.ended && hasOutage(live)}`,
   )
   const trouble = problem && <Notice tone="warn">{problem}</Notice>

@@ -5,7 +5,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { restOfRollout } from '../../client/resume-rollout.ts'
-import { currentWaits, isBlocked, obstacleOf, STAGES } from '../../wording/node-steps.ts'
+import { currentWaits, obstacleOf, STAGES, timeLeft } from '../../wording/node-steps.ts'
 import { type Item, outage } from '../live.ts'
 import { Badge, wordsOf } from '../parts/badge.tsx'
 import { Action, Dialog } from '../parts/dialog.tsx'
@@ -125,7 +125,7 @@ function TimeLeft({ operation }: { operation: OperationItem }) {
     )
   if (secondsLeft)
     return <span class="muted">about {plural(Math.ceil(secondsLeft / 60), 'minute')} left after the freeze</span>
-  if (eta === undefined || isBlocked(operation) || Date.parse(eta) <= now.value) return null
+  if (eta === undefined || timeLeft(operation, now.value) === undefined) return null
   return (
     <span class="muted">
       about <Elapsed at={eta} future /> left

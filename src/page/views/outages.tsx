@@ -1,5 +1,5 @@
 /** Says which workloads an operation has taken down, now or earlier, or that it has taken none down. */
-import { shortDuration } from '../../base/short-duration.ts'
+import { elapsed } from '../../base/short-duration.ts'
 import { someOf } from '../../base/some-of.ts'
 import { outageText } from '../../wording/describe-outages.ts'
 import type { Item } from '../live.ts'
@@ -57,7 +57,7 @@ export function Outages({ operation }: { operation: OperationItem }) {
         <Notice tone="warn">
           <List class="remarks" items={byName(over).sort((a, b) => b.seconds - a.seconds)} first={5}>
             {({ name, seconds, onset }) => (
-              <Prose text={`Was down: ${name}, for ${shortDuration(seconds * 1000)}${onset}`} />
+              <Prose text={`Was down: ${name}, for ${elapsed(seconds * 1000)}${onset}`} />
             )}
           </List>
           {omitted && <p>Shorter outages are not listed.</p>}

@@ -8,7 +8,7 @@ import type { Input } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
 import { enteredLimit, LimitField } from '../parts/limit-field.tsx'
-import { canStart, type Plan, PlanPreview } from '../parts/plan.tsx'
+import { describeStart, type Plan, PlanPreview } from '../parts/plan.tsx'
 import { isPreviewStale } from '../parts/preview-dialog.tsx'
 import { call } from '../session.ts'
 
@@ -35,7 +35,7 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
     const request = requestOf(cluster.name, submission)
     const planned = edits.current
     const started = plan && (await request.start(plan.digest ?? '').catch(unlessPlanChanged))
-    if (started) return `${started.name} has started.`
+    if (started) return describeStart(started, plan)
     // If the server refused a stale plan, the user has to request the new one, so that a second click starts nothing.
     setPlan(undefined)
     const made = await request.plan()
@@ -52,7 +52,7 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
     <Dialog
       title={`Roll the nodes of ${cluster.name}`}
       confirm={plan ? confirmationOf(plan) : 'Show the plan'}
-      disabled={plan !== undefined && !canStart(plan)}
+      disabled={plan !== undefined && !plan.canStart}
       wide
       onEdit={onEdit}
       onSubmit={onSubmit}

@@ -1,4 +1,4 @@
-/** After any sequence of lease, release and purge over files with other content, that content is still there. */
+/** After any sequence of commands over files with other content, that content is still there, and no token outlives its lease. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as fc from 'fast-check'
@@ -19,9 +19,9 @@ const step = fc.oneof(
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('lease' as const), user, file }) },
   {
     weight: 3,
-    arbitrary: fc.record({ kind: fc.constantFrom('release' as const, 'wait' as const), user, file, n: fc.nat() }),
+    arbitrary: fc.record({ kind: fc.constantFrom(...(['release', 'wait', 'replace-token'] as const)), user, file, n: fc.nat() }),
   },
-  fc.record({ kind: fc.constant('expire' as const), n: fc.nat() }),
+  fc.record({ kind: fc.constantFrom('expire' as const, 'replace elsewhere' as const), n: fc.nat() }),
   fc.record({ kind: fc.constant('purge' as const), user, flag: fc.constantFrom('--yes', '--orphans-only') }),
 )
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
@@ -31,6 +31,7 @@ interface Lease {
   readonly user: string
   readonly files: Set<string>
   live: boolean
+  tokens: number
 }
 
 /** The real commands in this process, against a server that only keeps a list of leases. */
@@ -52,17 +53,20 @@ function createWorld(bench: CliBench) {
     }
     expect(await bench.kobe(...argv)).toMatchObject({ code: 0 })
   }
+  const newToken = (lease: Lease) => {
+    const { id } = lease
+    lease.tokens += 1
+    const token = `t-${id}-${lease.tokens}`
+    const kubeconfig = renderLeaseKubeconfig({ leaseName: id, clusterName: 'c', publicUrl: bench.server.url, token })
+    const bound = json(200, { id, phase: 'Bound', profile: 'p', kubeconfig })
+    for (const request of ['POST /v1/leases', `GET /v1/leases/${id}`, `POST /v1/leases/${id}/token`])
+      bench.answers[request] = bound
+  }
   const lease = async (as: string, path: string) => {
     const id = `lease-${String(leases.length).padStart(8, 'a')}0000`
-    const kubeconfig = renderLeaseKubeconfig({
-      leaseName: id,
-      clusterName: 'c',
-      publicUrl: bench.server.url,
-      token: `t-${id}`,
-    })
-    const bound = json(200, { id, phase: 'Bound', profile: 'p', kubeconfig })
-    Object.assign(bench.answers, { 'POST /v1/leases': bound, [`GET /v1/leases/${id}`]: bound })
-    leases.push({ id, user: as, files: new Set([path]), live: true })
+    const made = { id, user: as, files: new Set([path]), live: true, tokens: 0 }
+    leases.push(made)
+    newToken(made)
     await kobe(as, 'lease', 'p', '--kubeconfig', path)
   }
   async function take(next: Step): Promise<void> {
@@ -72,10 +76,14 @@ function createWorld(bench: CliBench) {
     if (chosen === undefined) return
     if (next.kind === 'expire') chosen.live = false
     else if (next.kind === 'release') await kobe(next.user, 'release', chosen.id)
-    else if (chosen.live) {
-      chosen.files.add(next.file)
-      await kobe(chosen.user, 'wait', 'lease', chosen.id, '--kubeconfig', next.file)
-    }
+    else if (chosen.live) await use(chosen, next)
+  }
+  async function use(chosen: Lease, next: Step): Promise<void> {
+    if (next.kind !== 'wait') newToken(chosen)
+    if (!('file' in next)) return
+    chosen.files.add(next.file)
+    const command = next.kind === 'wait' ? ['wait', 'lease'] : ['replace-token']
+    await kobe(chosen.user, ...command, chosen.id, '--kubeconfig', next.file)
   }
   return { leases, take }
 }

@@ -1,5 +1,6 @@
 import { releaseLease } from '../../../client/end-lease.ts'
-import { defineCommand, stringOption } from '../../define-command.ts'
+import { ignoreError } from '../../../client/errors.ts'
+import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
 import { findLeaseIfAny, LEASE_ARGUMENT, noLeaseText } from '../../leases/find-lease.ts'
 import { cleanUp, filesOf, filesOfEnded, warnOfStaleKubeconfig } from '../../leases/lease-files.ts'
 
@@ -21,8 +22,9 @@ export const releaseCommand = defineCommand({
     const { output, signal } = context
     const api = await context.api()
     const [target] = input.args
-    const { id, shownPhase } = (await findLeaseIfAny(context, target, 'active')) ?? {}
+    const { id, shownPhase, isUnlisted } = (await findLeaseIfAny(context, target, 'active')) ?? {}
     const release = { reason: stringOption(input, 'reason'), isQueued: shownPhase === 'Pending' }
+    const forks = isUnlisted ? await pendingForks(context, id) : []
     const isReleased = id !== undefined && (await releaseLease(api, id, signal, release))
     const files = isReleased ? filesOf(context, api, [id]) : await filesOfEnded(context, api, id ?? target)
     const { removed, updated } = await cleanUp(context, files)
@@ -31,9 +33,16 @@ export const releaseCommand = defineCommand({
       if (id === undefined) output.line(`nothing was released: ${noLeaseText(target, 'active')}`)
       else if (isReleased) output.line(`${id} released`)
       else output.line(`${id} was not released: it was not found, or it is someone else's`)
+      for (const fork of isReleased ? forks : []) output.line(`${fork} ends too, because it still waited for its copy`)
       for (const path of removed) output.hint(`removed ${path}`)
       for (const path of updated) output.hint(`removed its context from ${path}`)
       warnOfStaleKubeconfig(context, removed)
     })
   },
 })
+
+/** Returns the forks that end with somebody else's lease. A caller who may not list them may not release that lease either. */
+async function pendingForks({ call }: CommandContext, id: string | undefined): Promise<string[]> {
+  const leases = await call('listLeases', { query: { all: 'true' } }, { maxRetries: 0 }).catch(ignoreError())
+  return (leases ?? []).filter(({ from, phase }) => from === id && phase === 'Pending').map((fork) => fork.id)
+}

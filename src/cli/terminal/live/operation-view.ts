@@ -3,7 +3,7 @@
 import { withoutCodes } from '../../../api/causes.ts'
 import { elapsed } from '../../../base/short-duration.ts'
 import type { Answer } from '../../../client/api.ts'
-import { isBlocked } from '../../../wording/node-steps.ts'
+import { timeLeft } from '../../../wording/node-steps.ts'
 
 type Operation = Answer<'getOperation'>
 
@@ -53,8 +53,8 @@ export function progressText({ progress }: Pick<OperationView, 'progress'>): str
  */
 export function leftText(operation: OperationView, now: number): string | undefined {
   if (operation.secondsLeft) return `about ${elapsed(operation.secondsLeft * 1000)} left after the freeze`
-  const left = Date.parse(operation.eta ?? '') - now
-  return left >= 1_000 && !operation.ended && !isBlocked(operation) ? `about ${elapsed(left)} left` : undefined
+  const left = operation.ended ? undefined : timeLeft(operation, now)
+  return left === undefined ? undefined : `about ${elapsed(left)} left`
 }
 
 /**

@@ -60,6 +60,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
       const message = `${name} was left behind by an earlier run and is put back in use first`
       return note(NodeReason.LeftoverReleased, message, 'Info', aboutNode(name, node?.uid))
     }),
+    ...recoveryNotes(observed, facts),
     ...batches.flatMap(({ nodes, waitsFor }) =>
       waitsFor.map((what) => note(NodeReason.PreflightFailed, `before ${nodes[0]?.name}: ${what}`, 'Warning')),
     ),
@@ -75,6 +76,13 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
     }),
   ]
+}
+
+/** Names the damaged workloads that the plan expects to recover on the nodes that are put back in use. */
+function recoveryNotes({ cluster }: ManagedClusterObserved, { observed }: RunFacts): Note[] {
+  const assumed = (cluster.status?.damage ?? []).filter((one) => !observed.cluster.status?.damage?.includes(one))
+  const message = `the run then waits until the pods of ${named(assumed)} have a node and are Ready`
+  return assumed.length === 0 ? [] : [note(NodeReason.DamageRemains, message, 'Info')]
 }
 
 /** Names the cordoned nodes beside the planned ones that have no note of their own, because they reduce the capacity too. */

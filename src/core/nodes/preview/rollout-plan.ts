@@ -4,6 +4,8 @@
  * matches. The plan of a refused rollout still lists its batches.
  */
 
+import { lacksNode } from '../availability/pod-health.ts'
+import { findWorkload } from '../availability/workloads.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -139,7 +141,17 @@ export function factsOf(
   const members = asked.members.map((member) =>
     back.has(member.name) && member.node !== undefined ? { ...member, node: releasedNode(member.node) } : member,
   )
-  return { facts: runFacts({ ...asked, members }, lock, now), unknown }
+  return { facts: runFacts({ ...asked, members, cluster: withoutHomelessDamage(facts) }, lock, now), unknown }
+}
+
+/**
+ * Returns the cluster without the damage of workloads whose pods have no node. Those may only wait for the nodes that the
+ * run first puts back in use, so the scheduler's verdict on them is about to be out of date.
+ */
+function withoutHomelessDamage(facts: RunFacts): RunFacts['observed']['cluster'] {
+  const { cluster } = facts.observed
+  const damage = cluster.status?.damage?.filter(({ uid }) => !findWorkload(facts, uid)?.pods.some(lacksNode))
+  return damage === undefined ? cluster : { ...cluster, status: { ...cluster.status, damage } }
 }
 
 function refusals(observed: RolloutObserved, facts: RunFacts): readonly Problem[] {

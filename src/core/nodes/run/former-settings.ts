@@ -1,6 +1,7 @@
 /**
- * Finds the settings to which a user can return after a rollout has failed or was cancelled. They are read from the
- * machines that still have them, and are stored whenever a batch begins, because the last batch leaves no such machine.
+ * Finds the settings to which a user can return after a rollout has failed or was cancelled: the last ones that worked.
+ * They are read from the machines that still have them, and stored when the first batch begins. From then on the stored
+ * ones count, because the machines that differ from a later request may be those that have failed.
  */
 
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
@@ -43,40 +44,83 @@ export function formerOf(machines: readonly Pick<MachineFacts, 'settings'>[], wa
   return Object.keys(former).length === 0 ? undefined : former
 }
 
-/** Returns the former settings of each group that has any. */
-function formerOfGroups({ observed, spec, profile, byGroup }: RunFacts): FormerSettings[] {
-  return spec.nodeGroups.flatMap(({ name: group, settings }) => {
-    // Only a new machine gets another image.
-    const wanted = omitUndefined<Settings>({
-      ...settings,
-      image: profile.launchesMachines ? settings.image : undefined,
-    })
-    const machines = (byGroup.get(group) ?? []).flatMap(({ machine }) => machine ?? [])
-    const unchanged = machines.filter((machine) => settingsDrift(machine.settings, wanted).length > 0)
-    const stored = profile.recordsRestarts ? [] : (observed.cluster.status?.formerSettings ?? [])
-    const recorded = stored.filter((one) => one.group === group).map((one) => ({ settings: one }))
-    const former = formerOf(unchanged.length > 0 ? unchanged : recorded, wanted)
+const recordOf = ({ observed }: RunFacts, group: string): Former => {
+  const { group: _name, ...former } = observed.cluster.status?.formerSettings?.find((one) => one.group === group) ?? {}
+  return former
+}
+
+const only = <Fields extends object>(fields: Fields, isKept: (field: string) => boolean): Partial<Fields> =>
+  Object.fromEntries(Object.entries(fields).filter(([field]) => isKept(field))) as Partial<Fields>
+
+/** Returns the settings that the operation gives a group's machines. Only a new machine gets another image. */
+const wantedBy = ({ profile }: RunFacts, settings: Settings): Settings =>
+  only(settings, (field) => field !== 'image' || profile.launchesMachines)
+
+const lacking = ({ byGroup }: RunFacts, group: string, settings: Settings) =>
+  (byGroup.get(group) ?? []).flatMap(({ name, machine }) =>
+    machine && settingsDrift(machine.settings, settings).length > 0 ? { name, settings: machine.settings } : [],
+  )
+
+/** Returns the way back for a group, or undefined if it has none, or if all of its machines are back already. */
+function formerOfGroup(facts: RunFacts, group: string, settings: Settings): Former | undefined {
+  const wanted = wantedBy(facts, settings)
+  const recorded = only(recordOf(facts, group), (field) => field in wanted)
+  const unrecorded = only(wanted, (field) => !(field in recorded))
+  const { failedNodes = [] } = facts.observed.cluster.status ?? {}
+  const unchanged = lacking(facts, group, unrecorded).filter(({ name }) => !failedNodes.includes(name))
+  const seen = unchanged.length === 0 ? {} : formerOf(unchanged, unrecorded)
+  const isLeft = (field: string): boolean =>
+    lacking(facts, group, only(recorded, (one) => one === field)).length > 0 ||
+    (!facts.profile.recordsRestarts && settingsDrift(recorded, only(wanted, (one) => one === field)).length > 0)
+  const former = seen && { ...seen, ...only(recorded, isLeft) }
+  return former && Object.keys(former).length > 0 ? former : undefined
+}
+
+const formerOfGroups = (facts: RunFacts): FormerSettings[] =>
+  facts.spec.nodeGroups.flatMap(({ name: group, settings }) => {
+    const former = formerOfGroup(facts, group, settings)
     return former === undefined ? [] : { group, ...former }
   })
-}
 
 const changesSettings = ({ profile }: RunFacts): boolean => profile.rollsGroups && !profile.changesVersion
 
 /**
- * Returns the `status.formerSettings` to store with a batch that begins. A group that goes back keeps its entry, by which
- * the later batches are recognized as a rollback.
+ * Returns the `status.formerSettings` to store with a batch that begins. A stored value is never replaced, so that a
+ * second bad change cannot make the first one the way back, and so that later batches are recognized as a rollback.
  */
 export function formerSettingsToStore(facts: RunFacts): FormerSettings[] | undefined {
   const stored = facts.observed.cluster.status?.formerSettings
   if (!changesSettings(facts) || facts.profile.recordsRestarts) return stored
-  const goesBack = ({ group }: FormerSettings): boolean => settingsReturnedTo(facts, group) !== undefined
-  const others = formerOfGroups(facts).filter((one) => !goesBack(one))
-  return bounded([...(stored ?? []).filter(goesBack), ...others], MAX_LISTED)
+  const found = formerOfGroups(facts)
+  const all = facts.spec.nodeGroups.flatMap(({ name: group }) => {
+    const entries = [...found, ...(stored ?? [])].filter((one) => one.group === group)
+    return entries.length === 0 ? [] : (Object.assign({}, ...entries) as FormerSettings)
+  })
+  return bounded(all, MAX_LISTED)
 }
 
-/** Returns the `status.formerSettings` to keep when an operation ends. After a success there is nothing to go back from. */
-export const formerSettingsAfter = ({ observed }: RunFacts, { phase }: Outcome): FormerSettings[] | undefined =>
-  phase === 'Succeeded' ? undefined : observed.cluster.status?.formerSettings
+/** Returns the `status.formerSettings` to keep when an operation ends. A success clears what it has shown to work. */
+export function formerSettingsAfter(facts: RunFacts, { phase }: Outcome): FormerSettings[] | undefined {
+  const stored = facts.observed.cluster.status?.formerSettings
+  return phase === 'Succeeded' ? bounded((stored ?? []).flatMap((one) => stillOpen(facts, one)), MAX_LISTED) : stored
+}
+
+/**
+ * Returns the part of a group's record that a successful operation leaves open. Its settings have worked if all
+ * machines of the group have them, or if the operation has given them to a node and was no rollback.
+ */
+function stillOpen(facts: RunFacts, { group, ...recorded }: FormerSettings): FormerSettings[] {
+  const settings = facts.spec.nodeGroups.find(({ name }) => name === group)?.settings
+  if (settings === undefined) return []
+  const { groups = [group] } = facts.observed.operation.spec
+  if (!changesSettings(facts) || !groups.includes(group)) return [{ group, ...recorded }]
+  const wanted = wantedBy(facts, settings)
+  const hasChanged = (facts.byGroup.get(group) ?? []).some(({ name }) => facts.lock.changed?.includes(name))
+  const isNew = hasChanged && settingsDrift(recorded, wanted).length > 0
+  const hasWorked = isNew || lacking(facts, group, wanted).length === 0
+  const open = only(recorded, (field) => !hasWorked || (field in settings && !(field in wanted)))
+  return Object.keys(open).length === 0 ? [] : [{ group, ...open }]
+}
 
 /** Returns the way back for the groups that the operation was working on. */
 export function formerSettings(facts: RunFacts): FormerSettings[] | undefined {

@@ -106,6 +106,8 @@ export interface NodeRow {
   readonly marked?: boolean
   /** The ways in which the node differs from the settings of its group. */
   readonly outOfDate: readonly string[]
+  /** Set while the provider does not answer. `outOfDate` is then judged by the machine as it was at `knownAt`, if that is set. */
+  readonly unread?: { readonly cause: string; readonly knownAt?: string }
   /** Whether the node has the settings of its group, but not yet the version of an unfinished upgrade. */
   readonly lacksOnlyVersion?: boolean
   /** How the node signals that it needs a restart. It is absent if the node does not. */

@@ -38,6 +38,16 @@ it.each([
   expect(runsOf({ schedule }, at('10:00:00'), at(now))).toEqual({ due: due && at(due), next: next && at(next) })
 })
 
+it.each([
+  ['03-28T01:30', '03-29T01:45', undefined, '03-30T00:30'],
+  ['03-27T01:30', '03-29T01:45', '03-28T01:30', '03-30T00:30'],
+  ['03-28T01:30', '03-30T00:30', '03-30T00:30', '03-31T00:30'],
+])('a run at 02:30 is skipped in the night that lacks that time: since %s, at %s', (since, now, due, next) => {
+  const on = (time: string) => Date.parse(`2026-${time}:00Z`)
+  const spec = { schedule: '30 2 * * *', timeZone: 'Europe/Berlin' }
+  expect(runsOf(spec, on(since), on(now))).toEqual({ due: due && on(due), next: on(next) })
+})
+
 it.each<[string, Partial<CronJob['spec']>, Job[], string[]]>([
   ['starts only the latest missed run', {}, [job(BUSY)], [`create Job ${NAME}`]],
   ['goes by its time zone', { schedule: '5 19 * * *', timeZone: 'Asia/Tokyo' }, [], [`create Job ${NAME}`]],

@@ -37,9 +37,20 @@ export function runsOf(
   // step of 1 are rewritten to `*`, so that they do not count as a restriction.
   const pattern = spec.schedule.replaceAll('?', '*').replaceAll(/\*\/1\b/g, '*')
   const cron = new Cron(pattern, { timezone: spec.timeZone ?? 'UTC', sloppyRanges: true })
-  const after = (time: number) => cron.nextRun(new Date(time))?.getTime()
+  const after = (time: number) => existing(cron, (from) => cron.nextRun(from), new Date(time))
   const first = after(since)
   if (first === undefined || first > now) return { due: undefined, next: first }
   // `previousRuns` excludes the second that it is given, so it gets the next second in order to include a run that is due now.
-  return { due: cron.previousRuns(1, new Date(now - (now % 1000) + 1000))[0]?.getTime(), next: after(now) }
+  const due = existing(cron, (from) => cron.previousRuns(1, from)[0], new Date(now - (now % 1000) + 1000))
+  return { due, next: after(now) }
+}
+
+/** A schedule can have a run in each minute of the hour that daylight saving time leaves out. */
+const MAX_SKIPPED_RUNS = 120
+
+/** Returns the first run that `step` finds whose local time exists. The library moves the others, whereas Kubernetes skips them. */
+function existing(cron: Cron, step: (from: Date) => Date | null | undefined, start: Date): number | undefined {
+  let run = step(start)
+  for (let skipped = 0; run && !cron.match(run) && skipped < MAX_SKIPPED_RUNS; skipped++) run = step(run)
+  return run?.getTime()
 }

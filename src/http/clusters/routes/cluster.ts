@@ -124,7 +124,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
         allowLastWorker: allowLastWorker === 'true',
       })
       const cluster = await visible(request)
-      return rolloutPlanView(await deps.insight.plan(cluster, asked), cluster)
+      return rolloutPlanView(await deps.insight.plan(cluster, asked), cluster, asked)
     },
   )
   app.post<{ Params: ClusterParams; Body: PlanBody }>(
@@ -139,7 +139,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
         maxUnavailable: amountOf(request.body.maxUnavailable),
       })
       const cluster = await visible(request)
-      return rolloutPlanView(await deps.insight.plan(cluster, asked), cluster)
+      return rolloutPlanView(await deps.insight.plan(cluster, asked), cluster, asked)
     },
   )
   app.patch<{ Params: ClusterParams; Body: StoreSettingsBody }>(

@@ -3,7 +3,8 @@
  * skips the nodes that are already done.
  */
 
-import { restOfRollout, whyNotResumable } from '../../../../client/resume-rollout.ts'
+import { whyNotResumable } from '../../../../api/remedy.ts'
+import { restOfRollout } from '../../../../client/resume-rollout.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'
 import type { OperationAnswer } from '../../../nodes/find-operation.ts'
 import { type RolloutRequest, rolloutRequest } from '../../../nodes/rollout-options.ts'
