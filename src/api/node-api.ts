@@ -42,11 +42,27 @@ export type ProgramLog = Readonly<Record<'node' | 'program' | 'text', string>>
 /** The numbers of packets that NetworkPolicies have dropped: those to a pod, its DNS queries, and its other packets. */
 export type Dropped = Readonly<Record<'ingress' | 'dns' | 'egress', number>>
 
+/** The connections of a pod to or from one peer and port, whose first packets were dropped. */
+export interface DroppedFlow {
+  readonly kind: keyof Dropped
+  /** A pod as `namespace/name`, or else an address. */
+  readonly peer: string
+  /** The port that was called, after a Service's port has been translated, such as `8080` or `53/UDP`. */
+  readonly port: string
+  /** The time of the last packet, in epoch seconds. */
+  readonly at: number
+  /** The policies that isolated the pod in that direction at that time. Those that come closest to allowing it are first. */
+  readonly policies: readonly string[]
+}
+
 export interface IsolatedPod {
   /** The pod and its policies are named as `namespace/name`. */
   readonly pod: string
+  /** The policies that could have dropped its packets. If none was dropped, all that affect it. */
   readonly policies: readonly string[]
   readonly dropped: Dropped
+  /** The last flows, the latest first. They are absent if the kernel cannot record them. */
+  readonly flows?: readonly DroppedFlow[]
 }
 
 export interface DrillRequest {

@@ -102,3 +102,20 @@ test('it names the policies of isolated pods, and begins with those that have lo
     'isolated: to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system',
   ])
 })
+
+test('it begins with the drops of an unready pod, and then with the latest, and names their peers and ports', () => {
+  const dropping = (pod: string, kind: string, peer: string, at: number) => ({
+    pod,
+    policies: ['shop/deny', `${pod}-rules`],
+    dropped: { [kind]: 3 },
+    flows: [{ kind, peer, port: '8080', at, policies: [`${pod}-rules`, 'shop/deny'] }],
+  })
+  const denied = [1, 2, 3, 4, 5].map((n) => dropping(`shop/probe-${n}`, 'egress', 'shop/vault', 100 + n))
+  const status = { conditions: [{ type: 'Ready', status: 'False' }] }
+  const resources = { pods: [{ metadata: { namespace: 'shop', name: 'web' }, status }] }
+  const lines = summarize({ resources, isolatedPods: [...denied, dropping('shop/db', 'ingress', 'shop/web', 50)] })
+  expect(lines.slice(1, 3)).toEqual([
+    'isolated: pods shop/db: networkpolicies shop/db-rules, shop/deny dropped 3 incoming packets, last from shop/web to port 8080',
+    'isolated: pods shop/probe-5: networkpolicies shop/probe-5-rules, shop/deny dropped 3 outgoing packets, last to shop/vault port 8080',
+  ])
+})

@@ -3,9 +3,9 @@
  * shape, so the type of each field is checked before use.
  */
 
+import { policyLines } from './policy-lines.ts'
 import { causesOf, type PodCause } from '../api/pod-causes.ts'
 import { isRecord } from '../base/is-record.ts'
-import { plural } from '../base/plural.ts'
 import { someOf } from '../base/some-of.ts'
 import type { Collected } from './collect.ts'
 
@@ -88,7 +88,7 @@ export function summarize(
     ...lines,
     ...more,
     ...unfinishedJobs(each(resources['pods']), logs).slice(0, MAX_WARNINGS),
-    ...policyLines(each(isolatedPods)),
+    ...policyLines(isolatedPods, new Set(troubled.flatMap(({ kind, metadata }) => (kind === 'pods' ? nameOf(metadata) : [])))),
     ...others.slice(-MAX_WARNINGS).map(describeWarning),
   ].map((line) => shortened(line.replace(/\s+/g, ' ')))
 }
@@ -110,34 +110,6 @@ function unfinishedJobs(pods: readonly Fields[], logs: Collected['logs']): strin
       .at(-1)
     return job ? texts(': its log ends with: ', `not finished: jobs ${nameOf({ ...job, namespace })}`, line) : []
   })
-}
-
-const DROPPED = { egress: 'outgoing packet', dns: 'DNS packet', ingress: 'incoming packet' }
-
-/** Returns a line for each group of pods that have the same NetworkPolicies, and have lost the same kinds of packets. Those with losses come first. */
-function policyLines(pods: readonly Fields[]): string[] {
-  const countIn = (group: readonly Fields[], kind: string): number =>
-    group.reduce((sum, { dropped }) => sum + (Number(fields(dropped)[kind]) || 0), 0)
-  const kindsIn = (group: readonly Fields[]) => Object.entries(DROPPED).filter(([kind]) => countIn(group, kind) > 0)
-  const dropsOf = (group: readonly Fields[]): string[] =>
-    kindsIn(group).map(([kind, noun]) => plural(countIn(group, kind), noun))
-  const sorted = pods.toSorted((a, b) => kindsIn([b]).length - kindsIn([a]).length)
-  const groups = [...Map.groupBy(sorted, (pod) => `${kindsIn([pod])} ${pod['policies']}`).values()]
-  const lines = groups.slice(0, MAX_WARNINGS).map((group) => {
-    const policies = someOf([group[0]?.['policies']].flat().map(String))
-    const names = someOf(group.map(({ pod }) => String(pod)))
-    return `isolated: pods ${names}: networkpolicies ${policies} dropped ${dropsOf(group).join(', ') || 'no packet'}`
-  })
-  const more = groups.slice(MAX_WARNINGS).flat().length
-  return [
-    ...lines,
-    ...(more > 0 ? [`isolated: ${plural(more, 'more pod')}`] : []),
-    ...(countIn(pods, 'dns') > 0
-      ? [
-          'isolated: to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system',
-        ]
-      : []),
-  ]
 }
 
 const isDefaultStatus = (status: Fields): boolean =>

@@ -1,4 +1,6 @@
 /** Lists the nodes of a managed cluster as rows for display. */
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { missingData } from '../../core/nodes/state/problem.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ClusterNode } from '../../core/nodes/model.ts'
@@ -15,14 +17,17 @@ export async function nodeRows(
   cluster: ManagedCluster,
   options: ObserveOptions,
 ): Promise<readonly NodeRow[]> {
-  const { facts } = await observeMembers(deps, cluster, options)
+  const { facts, link } = await observeMembers(deps, cluster, { ...options, orLastMachines: true })
+  const listedAt = link?.lastListed && formatTimestamp(deps.clock.now() - deps.clock.monotonic() + link.lastListed.at)
+  const cause = facts.machinesKnown ? undefined : missingData({ ...facts, nodesKnown: true })?.message
+  const unread = cause === undefined ? undefined : omitUndefined<NonNullable<NodeRow['unread']>>({ cause, knownAt: listedAt })
   const version = cluster.status?.upgrade?.version
   return cluster.spec.nodeGroups.flatMap(({ name, settings }) =>
     facts.members
       .filter(({ group }) => group === name)
       .map((member) => {
         const target = { settings: withGroupImage(facts, name, settings) }
-        const row = rowOf(member, replacementReasons(member, { ...target, version }))
+        const row = rowOf(member, replacementReasons(member, { ...target, version }), unread)
         return row.outOfDate.length > 0 && replacementReasons(member, target).length === 0
           ? { ...row, lacksOnlyVersion: true }
           : row
@@ -30,14 +35,15 @@ export async function nodeRows(
   )
 }
 
-function rowOf(member: ClusterNode, differences: readonly string[]): NodeRow {
+function rowOf(member: ClusterNode, differences: readonly string[], unread: NodeRow['unread']): NodeRow {
   const { name, group, type, zone, machine, node } = member
   return omitUndefined({
     name,
     group,
     type,
     zone,
-    machine: machine?.state,
+    machine: unread ? undefined : machine?.state,
+    unread,
     machineId: machine?.id,
     ready: node?.ready,
     cordon: node?.cordon,

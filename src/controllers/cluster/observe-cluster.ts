@@ -47,6 +47,8 @@ export const capabilitiesOf = ({ link, target }: Pick<ObservedCluster, 'link' | 
 
 /** The options of an observation. Each `fresh` option reads from the source instead of a cache. */
 export interface ObserveOptions {
+  /** Whether to take the provider's last answer if it gives none now. That is only for display, never for a decision. */
+  readonly orLastMachines?: boolean
   readonly freshNodes?: boolean
   readonly freshMachines?: boolean
   /** Bypasses the cache for the health of etcd and the API servers. While an operation terminates machines, it also does so for volumes. */
@@ -105,7 +107,7 @@ export async function observeMembers(
   const scalingGroups = link?.scalingGroups
   const slices = await readSlices(deps, cluster, session)
   const { nodes, error: nodesError = error } = await readNodes(session, options)
-  const machines = listed?.value ?? []
+  const machines = listed?.value ?? lastMachines(link, options)
   const runsEtcd = (node: string): boolean =>
     session?.pods.get('kube-system', `etcd-${node}`)?.metadata.labels?.['component'] === 'etcd'
   const facts = omitUndefined<ObservedNodes['facts']>({
@@ -135,6 +137,9 @@ export async function observeMembers(
   })
   return { facts, machines, nodes, link, target, session }
 }
+
+const lastMachines = (link: ObservedNodes['link'], { orLastMachines }: ObserveOptions) =>
+  (orLastMachines && link?.lastListed?.machines) || []
 
 function targetOf({ metadata, spec, status }: ManagedCluster): ClusterTarget {
   const { namespace = '', name, uid } = metadata

@@ -1,9 +1,10 @@
+import { flowsIn } from './flow-tables.ts'
 import { BlockList } from 'node:net'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { NetworkPolicy } from '../../api/builtin/networking.ts'
 import { rangesOf } from './address-ranges.ts'
-import { withDrops, withPolicies } from './isolation-log.ts'
+import { withDrops, withFlows, withPolicies } from './isolation-log.ts'
 import { type ClusterNetwork, dropCountsIn, planFilter, renderRestore } from './plan-filter.ts'
 import { blockersOf, type PodEndpoint } from './policies.ts'
 
@@ -121,7 +122,7 @@ describe('the rules of the nodes', () => {
   it('block DNS under a denial in kube-system, and name that policy', () => {
     const network = networkOf(policyOf({ policyTypes: ['Ingress'] }, 'kube-system'))
     expect(passes(network, WEB.address, DNS.address, '53/UDP')).toBe(false)
-    expect(planFilter(network, NODES[0]).pods[0]?.policies).toEqual(['kube-system/a'])
+    expect(planFilter(network, NODES[0]).pods[0]?.policies).toEqual({ dns: ['kube-system/a'], ingress: [], egress: [] })
   })
 
   it('let only the exempt address through a denial', () => {
@@ -186,4 +187,23 @@ it('dropped packets add up, and stay with their policy after it is deleted', () 
   expect([...withPolicies(log, open).values()]).toEqual([
     { pod: 'shop/web', policies: ['shop/a'], dropped: { ingress: 0, dns: 0, egress: 6 } },
   ])
+})
+
+it('a drop names its flow, and only the policies that could have caused it, the closest first', () => {
+  const egress = (name: string, ...rules: object[]) => policyOf({ policyTypes: ['Egress'], egress: rules }, 'shop', name)
+  const toDb = { to: [{ podSelector: { matchLabels: { app: 'db' } } }], ports: [{ port: 80 }] }
+  const network = networkOf(policyOf({ policyTypes: ['Ingress'] }, 'shop', 'a-in'), egress('b-deny'), egress('c-db', toDb))
+  const plan = planFilter(network, NODES[0])
+  const tables = `/proc/net/ipt_hashlimit/egress-tcp-7:86390 10.244.1.2:0->10.244.1.3:81 32000 160000 32000
+/proc/net/ipt_hashlimit/egress-tcp-7:86398 10.244.1.2:0->172.17.0.2:6443 32000 160000 32000
+/proc/net/ipt_hashlimit/egress-udp-6:86399 10.244.1.2:0->10.244.1.3:99 32000 160000 32000`
+  const counted = withDrops(withPolicies(new Map(), plan), plan, [{ address: WEB.address, kind: 'egress', packets: 4 }])
+  const later = planFilter(networkOf(...network.policies, egress('d-later')), NODES[0])
+  expect(withPolicies(withFlows(counted, { plan, network }, flowsIn(tables, 7), 1000), later).get('shop/web')).toMatchObject({
+    policies: ['shop/b-deny', 'shop/c-db'],
+    flows: [
+      { peer: 'the control node 172.17.0.2', port: '6443', at: 998 },
+      { peer: 'shop/db', port: '81', at: 990, policies: ['shop/c-db', 'shop/b-deny'] },
+    ],
+  })
 })

@@ -20,6 +20,7 @@ import {
   isolates,
   numbersOf,
   type PodEndpoint,
+  qualifiedName,
   type Rule,
   rulesOf,
   selectsPeer,
@@ -38,8 +39,8 @@ export interface ClusterNetwork {
 export interface FilterPlan {
   /** The rules in the format of iptables-restore, or none if no policy affects a pod of the node. */
   readonly rules: readonly string[]
-  /** The node's pods, each with the policies that select it or block its DNS queries, as `namespace/name`. */
-  readonly pods: readonly { readonly pod: PodEndpoint; readonly policies: readonly string[] }[]
+  /** The node's pods, each with the policies that can drop each kind of its packets, as `namespace/name`. */
+  readonly pods: readonly { readonly pod: PodEndpoint; readonly policies: Readonly<Record<keyof Dropped, readonly string[]>> }[]
 }
 
 /** The packets that one rule has dropped for the pod with this address. */
@@ -67,7 +68,7 @@ const drop = (chain: string, match: string, kind: keyof Dropped, { address }: Po
 export function planFilter(network: ClusterNetwork, podRange: string): FilterPlan {
   const own = network.pods.filter(({ address }) => blockHas({ cidr: podRange }, address))
   const pods = own.map((pod) => ({ pod, policies: policiesOver(network, pod) }))
-  const affected = pods.filter(({ policies }) => policies.length > 0).map(({ pod }) => pod)
+  const affected = pods.filter(({ policies }) => Object.values(policies).flat().length > 0).map(({ pod }) => pod)
   if (affected.length === 0) return { rules: [], pods }
   const rules = [
     append(ENTRY, '-m conntrack ! --ctstate NEW', 'RETURN'),
@@ -84,10 +85,14 @@ export function planFilter(network: ClusterNetwork, podRange: string): FilterPla
 const dnsBlockers = ({ policies, dns }: ClusterNetwork, from: PodEndpoint, protocol: string): NetworkPolicy[] =>
   blockersOf(policies, { from, to: dns.pod, protocol, port: DNS_PORT })
 
-function policiesOver(network: ClusterNetwork, pod: PodEndpoint): string[] {
-  const selecting = network.policies.filter((one) => isolates(one, pod, 'Egress') || isolates(one, pod, 'Ingress'))
-  const all = [...selecting, ...dnsBlockers(network, pod, 'UDP'), ...dnsBlockers(network, pod, 'TCP')]
-  return [...new Set(all.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`))].sort()
+function policiesOver(network: ClusterNetwork, pod: PodEndpoint): FilterPlan['pods'][number]['policies'] {
+  const namesOf = (policies: readonly NetworkPolicy[]): string[] =>
+    [...new Set(policies.map(({ metadata }) => qualifiedName(metadata)))].sort()
+  return {
+    ingress: namesOf(network.policies.filter((one) => isolates(one, pod, 'Ingress'))),
+    egress: namesOf(network.policies.filter((one) => isolates(one, pod, 'Egress'))),
+    dns: namesOf([...dnsBlockers(network, pod, 'UDP'), ...dnsBlockers(network, pod, 'TCP')]),
+  }
 }
 
 /**
@@ -148,7 +153,7 @@ function peerMatches(rule: Rule, pods: readonly PodEndpoint[], flag: string): st
   return [...blocks, ...selected].map((range) => `${flag} ${range}`)
 }
 
-const chainsIn = (text: string): Set<string> => new Set(text.match(/\bKOBE-(POLICIES|EGRESS|INGRESS)[-\d]*/g))
+const chainsIn = (text: string): Set<string> => new Set(text.match(/\bKOBE-(POLICIES|EGRESS|INGRESS|FLOWS)[-\d]*/g))
 
 /**
  * Returns the input for `iptables-restore --noflush` that replaces Kobe's rules in one step, and leaves all others alone.

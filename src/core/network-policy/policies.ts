@@ -32,6 +32,9 @@ export interface Connection {
   readonly port: number
 }
 
+export const qualifiedName = ({ namespace, name }: { readonly namespace?: string; readonly name: string }): string =>
+  `${namespace}/${name}`
+
 /** Reports whether the policy limits the pod's traffic in this direction. The API server has filled in `policyTypes`. */
 export const isolates = ({ metadata, spec }: NetworkPolicy, pod: PodEndpoint, direction: Direction): boolean =>
   metadata.namespace === pod.namespace &&
@@ -84,4 +87,11 @@ export function blockersOf(policies: readonly NetworkPolicy[], connection: Conne
   }
   const { from, to } = connection
   return [...blockersAt(from, 'Egress', to), ...blockersAt(to, 'Ingress', from)]
+}
+
+/** Rates how close a policy comes to allowing a connection: 2 if one of its rules has the peer, and 1 if one has the port. */
+export function closenessOf(policy: NetworkPolicy, direction: Direction, connection: Connection): number {
+  const rules = rulesOf(policy, direction)
+  if (rules.some((rule) => rule.peers.length > 0 && hasPeer(rule, direction === 'Egress' ? connection.to : connection.from))) return 2
+  return rules.some(({ ports }) => ports.some((one) => hasPort(one, connection))) ? 1 : 0
 }

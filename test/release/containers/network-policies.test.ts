@@ -264,13 +264,40 @@ describe.runIf(needs('docker'))('under docker', { timeout: 300_000 }, () => {
           helm install store chart --wait ${flags}`)
       const forgotten = await job('--timeout 30s')
       expect(forgotten.stderr).toMatch(
-        /isolated: pods default.store: networkpolicies default.store dropped \d+ outgoing packets\n/,
+        /isolated: pods default.store: networkpolicies default.store dropped \d+ outgoing packets, last to default.db\S* port \d+\n/,
       )
       expect(forgotten.code).toBe(1)
       const mended = await job('--timeout 2m --set mayCall=db')
       expect([mended.code, mended.stderr]).toEqual([0, expect.not.stringMatching(/warning|isolated/i)])
     },
   )
+
+  test('a job with five policies and an earlier negative test is led to the pod, the peer and the port', async () => {
+    const named = (name: string, one: { spec: object }) => ({ ...one, metadata: { name } })
+    const items = [
+      named('a-vault', ingressOf('vault')),
+      named('b-shop-in', ingressOf('shop', { from: [{ podSelector: app('gateway') }] })),
+      named('c-shop-dns', egressOf('shop', { to: [DNS_PODS], ports: DNS_PORTS })),
+      named('d-shop-cache', egressOf('shop', { to: [{ podSelector: app('cache') }] })),
+      named('e-shop-db', egressOf('shop', { to: [{ podSelector: app('db') }], ports: [{ port: 80 }] })),
+    ]
+    world.write(
+      'job.sh',
+      `echo '${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })}' | kubectl create -f -
+      for name in vault db shop intruder; do kubectl run $name --image shop:dev -l app=$name; done
+      for name in vault db shop; do kubectl expose pod $name --port 80 --target-port 8080; done
+      kubectl wait pods --all --for condition=Ready --timeout 90s
+      kubectl exec intruder -- sh -c '${callScript('vault')}'
+      kubectl exec shop -- sh -c '${callScript('shop')}'
+      kubectl exec shop -- timeout 3 wget -qO- http://db`,
+    )
+    const { stdout, stderr } = await world.attempt('kobe with-lease --local --containers --load shop:dev -- sh -e job.sh')
+    expect(stdout).toMatch(/^blocked\nblocked$/m)
+    expect(stderr.match(/isolated: .*/g)?.slice(0, 2), stderr).toEqual([
+      expect.stringMatching(/pods default.shop: networkpolicies default.e-shop-db, .* last to default.db port 8080 and to default.shop port 8080$/),
+      expect.stringMatching(/pods default.vault: networkpolicies default.a-vault .* last from default.intruder to port 8080$/),
+    ])
+  })
 
   test('a drill reaches an application that denies all ingress', async () => {
     world.write(

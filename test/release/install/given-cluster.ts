@@ -14,8 +14,10 @@ export const PORT = GIVEN_CLUSTER ? randomInt(30_000, 30_085) : 443
 
 /** Gives a script the namespaces of the test, and keeps it from owning or deleting the CRDs. */
 export function onThisCluster(script: string): string {
-  if (!GIVEN_CLUSTER) return script
-  return script
+  // Nothing enforces NetworkPolicies in a test cluster.
+  const accepting = script.replace('--set vkobe.enabled=true', '$&,vkobe.allowUnisolated=true')
+  if (!GIVEN_CLUSTER) return accepting
+  return accepting
     .replaceAll('kobe-system', NAMESPACE)
     .replace(/(?<!-)kobe-members/g, MEMBERS)
     .replace(/(?<=-n |namespace: |\{)default\b/g, CLIENTS)

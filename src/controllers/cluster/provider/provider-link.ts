@@ -60,6 +60,7 @@ export class ProviderLink {
   #obstacles: { readonly key: string; readonly read: CachedRead<readonly ProviderObstacle[]> } | undefined
   #hadApi = false
   #inventory: Inventory = { machines: [], groups: [] }
+  #listedAt = 0
 
   constructor(provider: Provider, calls: ProviderCalls) {
     this.provider = provider
@@ -103,9 +104,15 @@ export class ProviderLink {
     })
     if (result.error !== undefined) return result
     this.#inventory = result.value
+    this.#listedAt = this.#machines.readAt
     return {
       value: result.value.machines.map((machine) => this.requests.describe(scope, machine, this.#machines.readAt)),
     }
+  }
+
+  /** The machines of the provider's last answer, and the monotonic time of that answer. */
+  get lastListed(): { readonly machines: readonly MachineFacts[]; readonly at: number } | undefined {
+    return this.#inventory && { machines: this.#inventory.machines, at: this.#listedAt }
   }
 
   /** Invalidates the cached machine list. It is meant for a provider that knows when its machines change. */

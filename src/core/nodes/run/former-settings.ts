@@ -115,9 +115,10 @@ function stillOpen(facts: RunFacts, { group, ...recorded }: FormerSettings): For
   const { groups = [group] } = facts.observed.operation.spec
   if (!changesSettings(facts) || !groups.includes(group)) return [{ group, ...recorded }]
   const wanted = wantedBy(facts, settings)
-  const hasChanged = (facts.byGroup.get(group) ?? []).some(({ name }) => facts.lock.changed?.includes(name))
-  const isNew = hasChanged && settingsDrift(recorded, wanted).length > 0
-  const hasWorked = isNew || lacking(facts, group, wanted).length === 0
+  const outdated = lacking(facts, group, wanted).map(({ name }) => name)
+  const others = [...outdated, ...(facts.observed.cluster.status?.failedNodes ?? [])]
+  const hasChanged = !!facts.lock.done && facts.byGroup.get(group)?.some(({ name }) => !others.includes(name))
+  const hasWorked = outdated.length === 0 || (hasChanged && settingsDrift(recorded, wanted).length > 0)
   const open = only(recorded, (field) => !hasWorked || (field in settings && !(field in wanted)))
   return Object.keys(open).length === 0 ? [] : [{ group, ...open }]
 }

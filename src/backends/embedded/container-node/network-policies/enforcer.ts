@@ -1,5 +1,6 @@
 /** Enforces NetworkPolicies: it follows the policies, namespaces and pods, and keeps each node's iptables rules up to date. */
 
+import { flowsIn, withFlowTables } from '../../../../core/network-policy/flow-tables.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { NAMESPACES } from '../../../../api/builtin/core.ts'
 import { NETWORK_POLICIES, type NetworkPolicy } from '../../../../api/builtin/networking.ts'
@@ -8,7 +9,7 @@ import type { IsolatedPod } from '../../../../api/node-api.ts'
 import type { KubeObject } from '../../../../api/resource.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { createKeyedQueue } from '../../../../base/keyed-queue.ts'
-import { type IsolationLog, withDrops, withPolicies } from '../../../../core/network-policy/isolation-log.ts'
+import { type IsolationLog, withDrops, withFlows, withPolicies } from '../../../../core/network-policy/isolation-log.ts'
 import {
   type ClusterNetwork,
   dropCountsIn,
@@ -23,7 +24,7 @@ import type { Cluster, Machine } from '../cluster.ts'
 import { DNS_PORTS, DNS_SERVICE } from '../first-objects.ts'
 import { fail } from '../log.ts'
 import { DRILL_ADDRESS } from '../workers/drills.ts'
-import { readRules, writeRules } from './packet-filter.ts'
+import { readFlows, readRules, writeRules } from './packet-filter.ts'
 import type { Sandbox, SandboxListener } from './pod-server.ts'
 
 /** The address that an `ipBlock` must contain to allow DNS. It is in the pods' range, as on other clusters, and no pod gets it. */
@@ -37,6 +38,22 @@ interface EnforcerParts {
   readonly bootOf: (machine: Machine) => string | undefined
   /** Called when a running node's rules cannot be written. They are tried again at the next change. */
   readonly onRefusal: (cause: string) => void
+  /** Whether the kernel can note the peers and ports of dropped packets. */
+  readonly notesFlows: boolean
+}
+
+/** The rules that a node has got. */
+interface Applied {
+  readonly boot: string
+  readonly plan: FilterPlan
+  readonly network: ClusterNetwork
+  readonly generation: number
+}
+
+/** Keeps the pods that have ended, because the flows that are read later may name their addresses. */
+function withFormerPods(network: ClusterNetwork, before: ClusterNetwork): ClusterNetwork {
+  const byAddress = new Map([...before.pods, ...network.pods].map((pod) => [pod.address, pod]))
+  return { ...network, pods: [...byAddress.values()] }
 }
 
 export class Enforcer implements SandboxListener {
@@ -44,8 +61,7 @@ export class Enforcer implements SandboxListener {
   readonly #namespaces: Informer<KubeObject>
   /** The sandboxes by address. Each keeps the last known state of its pod, because a deleted pod may run a little longer. */
   readonly #sandboxes = new Map<string, Sandbox & { pod?: Pod | undefined }>()
-  /** The last plan that each node has got, and in which boot. */
-  readonly #applied = new Map<Machine, { readonly boot: string; readonly plan: FilterPlan }>()
+  readonly #applied = new Map<Machine, Applied>()
   readonly #queue = createKeyedQueue()
   #waitingPass: Promise<void> | undefined
   #log: IsolationLog = new Map()
@@ -76,8 +92,8 @@ export class Enforcer implements SandboxListener {
   isolatedPods(): Promise<IsolatedPod[]> {
     return this.#queue.run('rules', async () => {
       let log = this.#log
-      for (const [machine, { boot, plan }] of this.#applied)
-        if (this.#parts.bootOf(machine) === boot) log = withDrops(log, plan, dropCountsIn(await readRules(machine)))
+      for (const [machine, applied] of this.#applied)
+        if (this.#parts.bootOf(machine) === applied.boot) log = (await this.#readDrops(machine, applied)).addTo(log)
       return [...log.values()]
     })
   }
@@ -103,9 +119,7 @@ export class Enforcer implements SandboxListener {
       this.#waitingPass = undefined
       if (this.#parts.policies.snapshot().length === 0 && this.#applied.size === 0) return
       const network = this.#observe()
-      await Promise.all(
-        this.#parts.cluster.machines.map((machine) => this.#apply(machine, planFilter(network, machine.podRange))),
-      )
+      await Promise.all(this.#parts.cluster.machines.map((machine) => this.#apply(machine, network)))
     })
     return this.#waitingPass
   }
@@ -131,16 +145,34 @@ export class Enforcer implements SandboxListener {
     return { policies: policies.snapshot(), pods, dns, exempt: DRILL_ADDRESS }
   }
 
-  async #apply(machine: Machine, plan: FilterPlan): Promise<void> {
-    const { bootOf, onRefusal } = this.#parts
+  /** Reads a node's rules, and what they have dropped. */
+  async #readDrops(machine: Machine, applied: Applied | undefined) {
+    const { notesFlows, deps } = this.#parts
+    const saved = await readRules(machine)
+    const counts = dropCountsIn(saved)
+    const tables = notesFlows && counts.length > 0 ? await readFlows(machine) : ''
+    const now = Math.floor(deps.clock.now() / 1000)
+    const addTo = (log: IsolationLog): IsolationLog =>
+      applied ? withFlows(withDrops(log, applied.plan, counts), applied, flowsIn(tables, applied.generation), now) : log
+    return { saved, addTo }
+  }
+
+  async #apply(machine: Machine, network: ClusterNetwork): Promise<void> {
+    const { bootOf, onRefusal, notesFlows } = this.#parts
     const boot = bootOf(machine)
-    const applied = this.#applied.get(machine)
-    if (boot === undefined || isDeepStrictEqual(applied, { boot, plan })) return
+    if (boot === undefined) return
+    const plan = planFilter(network, machine.podRange)
+    const before = this.#applied.get(machine)
+    if (before?.boot === boot && isDeepStrictEqual(before.plan, plan)) {
+      this.#applied.set(machine, { ...before, network: withFormerPods(network, before.network) })
+      return
+    }
+    const generation = (before?.generation ?? 0) + 1
     try {
-      const saved = await readRules(machine)
-      await writeRules(machine, plan.rules, saved)
-      this.#log = withPolicies(withDrops(this.#log, applied?.plan ?? plan, dropCountsIn(saved)), plan)
-      this.#applied.set(machine, { boot, plan })
+      const { saved, addTo } = await this.#readDrops(machine, before)
+      await writeRules(machine, notesFlows ? withFlowTables(plan.rules, generation) : plan.rules, saved)
+      this.#log = withPolicies(addTo(this.#log), plan)
+      this.#applied.set(machine, { boot, plan, network, generation })
     } catch (error) {
       if (bootOf(machine) === boot) onRefusal(errorMessage(error))
     }

@@ -28,16 +28,19 @@ function refused(cause: string): Gap {
   return { warning: text, finding: text }
 }
 
-/** Returns why Kobe cannot enforce policies, or undefined once it has seen the kernel block a packet. */
-async function findGap({ record }: Cluster): Promise<Gap | undefined> {
-  if (record.node?.ignoresPolicies) return unenforced("Kobe's enforcement is turned off")
+interface Trial {
+  /** Why Kobe cannot enforce policies. It is absent once Kobe has seen the kernel block a packet. */
+  readonly gap?: Gap
+  readonly notesFlows?: boolean
+}
+
+async function tryKernel({ record }: Cluster): Promise<Trial> {
+  if (record.node?.ignoresPolicies) return { gap: unenforced("Kobe's enforcement is turned off") }
   try {
-    await proveBlocking()
-    return undefined
+    return await proveBlocking()
   } catch (error) {
-    return unenforced(
-      `the engine's kernel failed Kobe's test (${errorMessage(error)}); it needs the table mangle of iptables, and the matches conntrack, addrtype and comment`,
-    )
+    const needs = 'it needs the table mangle of iptables, and the matches conntrack, addrtype and comment'
+    return { gap: unenforced(`the engine's kernel failed Kobe's test (${errorMessage(error)}); ${needs}`) }
   }
 }
 
@@ -46,21 +49,22 @@ export class NetworkPolicies {
   readonly #workers: ReadonlyMap<string, Worker>
   readonly #engines = new PolicyEngines()
   /** The test of the kernel begins at once, so that it runs while the control plane starts. */
-  readonly #trial: Promise<Gap | undefined>
+  readonly #trial: Promise<Trial>
   #gap: Gap | undefined = UNENFORCED_POLICY
   #enforcer: Enforcer | undefined
 
   constructor(cluster: Cluster, workers: ReadonlyMap<string, Worker>) {
     this.#cluster = cluster
     this.#workers = workers
-    this.#trial = findGap(cluster)
+    this.#trial = tryKernel(cluster)
   }
 
   /** Starts enforcing if that is possible. No pod gets a network before this has resolved. */
   async start(deps: ManagerDeps, policies: Informer<NetworkPolicy>, signal: AbortSignal): Promise<void> {
     const cluster = this.#cluster
     this.#engines.follow(deps)
-    this.#gap = await this.#trial
+    const { gap, notesFlows = false } = await this.#trial
+    this.#gap = gap
     if (this.#gap === undefined) {
       const bootOf = ({ index, name }: Machine): string | undefined =>
         index === 0 ? name : this.#workers.get(name)?.bootId
@@ -68,7 +72,7 @@ export class NetworkPolicies {
         deps.log.error({ err: cause }, 'cannot write the rules for NetworkPolicies')
         this.#gap = refused(cause)
       }
-      this.#enforcer = new Enforcer({ cluster, deps, policies, bootOf, onRefusal })
+      this.#enforcer = new Enforcer({ cluster, deps, policies, bootOf, onRefusal, notesFlows })
       await this.#enforcer.start(signal)
     }
     await servePlugin(cluster, this.#enforcer ?? NO_LISTENER)

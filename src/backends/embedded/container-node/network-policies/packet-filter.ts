@@ -1,5 +1,6 @@
 /** Reads and writes the iptables rules of a node, and proves that the kernel obeys such rules. */
 
+import { FLOW_TABLES, flowsIn, withFlowTables } from '../../../../core/network-policy/flow-tables.ts'
 import { execFile } from 'node:child_process'
 import type { NetworkPolicy } from '../../../../api/builtin/networking.ts'
 import { planFilter, renderRestore } from '../../../../core/network-policy/plan-filter.ts'
@@ -27,6 +28,11 @@ const on = ({ index, name }: Machine, ...command: string[]): string[] =>
 
 export const readRules = (machine: Machine): Promise<string> =>
   run(on(machine, 'iptables-save', '--counters', '--table=mangle'))
+
+/** grep exits with 1 if all tables are empty. */
+const PRINT_FLOWS = `grep -r '' ${FLOW_TABLES} || [ $? = 1 ]`
+
+export const readFlows = (machine: Machine): Promise<string> => run(on(machine, 'sh', '-c', PRINT_FLOWS))
 
 /** Replaces Kobe's rules on a node, which resets their counters. `saved` is the result of `readRules`. */
 export async function writeRules(machine: Machine, rules: readonly string[], saved: string): Promise<void> {
@@ -75,12 +81,21 @@ function trialRules(): readonly string[] {
   return planFilter({ policies: [policy], pods, dns, exempt: unused }, '10.244.0.0/16').rules
 }
 
+/** Sends packets through these rules, and returns what `afterwards` prints. */
+async function tryRules(rules: readonly string[], afterwards = ''): Promise<string> {
+  const script = `${TRIAL}\n${afterwards}`
+  const output = await run(['unshare', '--net', '--mount', 'bash', '-ec', script], renderRestore(rules, ''))
+  const [, arrived] = /^Udp: \d+ (\d+)/m.exec(output) ?? []
+  if (arrived !== '1') throw new Error(`${arrived} of 3 test packets arrived, where a policy allowed 1`)
+  return output
+}
+
 /**
  * Sends real packets through the rules of a NetworkPolicy. One trial stands for all nodes, because they share a kernel.
+ * A kernel that cannot note the flows that it drops is tried again without that, because it can still enforce.
  * @throws Error if the kernel refuses the rules, or does not block exactly the packets that they forbid.
  */
-export async function proveBlocking(): Promise<void> {
-  const counters = await run(['unshare', '--net', '--mount', 'bash', '-ec', TRIAL], renderRestore(trialRules(), ''))
-  const [, arrived] = /^Udp: \d+ (\d+)/m.exec(counters) ?? []
-  if (arrived !== '1') throw new Error(`${arrived} of 3 test packets arrived, where a policy allowed 1`)
+export async function proveBlocking(): Promise<{ readonly notesFlows: boolean }> {
+  const output = await tryRules(withFlowTables(trialRules(), 0), PRINT_FLOWS).catch(() => tryRules(trialRules()))
+  return { notesFlows: flowsIn(output, 0).length > 0 }
 }
