@@ -91,7 +91,8 @@ export function poolFlagsOf(runner: Runner, endpoint: string | undefined): strin
     throw new KobeError('config', 'load needs containers', {
       fix: 'set containers to true, or run `kobe load` in a later step',
     })
-  if (endpoint === undefined) return [...flags, runner.input('strict') && !isOn(runner, 'strict') ? '--no-strict' : '--strict-by-default']
+  if (endpoint === undefined)
+    return [...flags, runner.input('strict') && !isOn(runner, 'strict') ? '--no-strict' : '--strict-by-default']
   if (flags.length === 0) return flags
   throw new KobeError(
     'config',

@@ -88,7 +88,8 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const bound = await awaitCluster(runner, api, await ask(waitTimeoutMs), { signal, leftMs, ask })
   const { id } = bound
   runner.mask(accessOf(bound).token)
-  save({ ...settings, id, bound, isStrict: (await isStrictCluster(bound, signal)) ?? isMeantToBeStrict(runner, target) })
+  const isStrict = (await isStrictCluster(bound, signal)) ?? isMeantToBeStrict(runner, target)
+  save({ ...settings, id, bound, isStrict })
   const kubeconfig = join(folder, 'kubeconfig')
   writePrivate(kubeconfig, bound.kubeconfig)
   spawn(process.execPath, [import.meta.filename, 'keep', folder], { detached: true, stdio: 'ignore' }).unref()

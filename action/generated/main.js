@@ -165,6 +165,7 @@ function readEnvironment(env) {
 		...optional("githubEnv", env["GITHUB_ENV"]),
 		...optional("syncImage", env["KOBE_SYNC_IMAGE"]),
 		...optional("syncArch", env["KOBE_SYNC_ARCH"]),
+		...env["KOBE_ALLOW_UNISOLATED"] === "true" && { allowsUnisolated: true },
 		...optional("nodeName", env["KOBE_NODE_NAME"]),
 		stateDir: env["KOBE_STATE_DIR"] || ".kobe",
 		inCluster: Boolean(env["KUBERNETES_SERVICE_HOST"])
@@ -1022,6 +1023,7 @@ async function poll({ clock = systemClock }, wait) {
 	}
 }
 // src/client/wait-for-lease.ts
+const ISOLATION_ADVICE = "ask the pool's owner to make the host enforce NetworkPolicies, or to set allowUnisolated";
 const ENDED_PHASES = new Set([
 	"Released",
 	"Expired",
@@ -1094,6 +1096,7 @@ const ADVICE_BY_REASON = {
 	Paused: FIX_THE_POOL,
 	AddonNotStarted: "fix the addon that does not start, since waiting longer will not help; `kobe explain pool` shows the details",
 	UpgradeFloor: "raise the pool's maxClusters, lower its upgradePolicy.minReadyDuringUpgrade, or leave out --fresh",
+	NotIsolated: ISOLATION_ADVICE,
 	HostFull: "make room on the host, or allow a longer wait",
 	Quarantined: "release the quarantined members, which `kobe quarantine list` shows",
 	QuotaReached: "release one of your leases, or allow a longer wait",
@@ -1151,6 +1154,7 @@ function stalledPoolError(pool, { reason, message }) {
 const ADVICE_BY_STALL = {
 	FloorNeverSatisfied: "change the pool's upgradePolicy or maxClusters as described; the upgrade then goes on",
 	CrdOutdated: "apply deploy/crds of the operator's release",
+	NotIsolated: ISOLATION_ADVICE,
 	RecyclingStuck: "fix what keeps those members from being removed, or raise maxClusters"
 };
 function adviceForStall({ name, undoTo, pinned, reason = "" }) {
@@ -1786,6 +1790,63 @@ function someOf(names, most = 3) {
 	const more = names.length - most;
 	return more > 0 ? `${names.slice(0, most).join(", ")} and ${more} more` : names.join(", ");
 }
+// src/diagnostics/policy-lines.ts
+const MAX_GROUPS = 5;
+const MAX_FLOWS_SHOWN = 2;
+const DROPPED = {
+	egress: "outgoing packet",
+	dns: "DNS packet",
+	ingress: "incoming packet"
+};
+const DNS_ADVICE = "to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system";
+const each$1 = (value) => Array.isArray(value) ? value.filter(isRecord) : [];
+const namesIn = (value) => [value ?? []].flat().map(String);
+const mostUrgentFirst = (a, b) => Number(b.isUnready) - Number(a.isUnready) || b.at - a.at;
+function describeFlow({ kind, peer, port }) {
+	if (kind === "dns") return "to the DNS";
+	return kind === "ingress" ? `from ${peer} to port ${port}` : `to ${peer} port ${port}`;
+}
+function isolatedOf({ pod, policies, dropped, flows }, unready) {
+	const lost = Object.keys(DROPPED).map((kind) => [kind, Number(isRecord(dropped) && dropped[kind]) || 0]).filter(([, packets]) => packets > 0);
+	const shown = each$1(flows).map((flow) => ({
+		flow,
+		isUnready: unready.has(String(flow["peer"])),
+		at: Number(flow["at"]) || 0
+	})).sort(mostUrgentFirst).slice(0, MAX_FLOWS_SHOWN);
+	return {
+		name: String(pod),
+		dropped: Object.fromEntries(lost),
+		policies: [...new Set([...shown.flatMap(({ flow }) => namesIn(flow["policies"])), ...namesIn(policies)])],
+		flows: [...new Set(shown.map(({ flow }) => describeFlow(flow)))],
+		isUnready: lost.length > 0 && (unready.has(String(pod)) || shown[0]?.isUnready === true),
+		at: shown[0]?.at ?? Math.min(1, lost.length) - 1
+	};
+}
+function describeGroup(group) {
+	const { policies = [], flows = [] } = group[0] ?? {};
+	const drops = Object.entries(DROPPED).flatMap(([kind, noun]) => {
+		const packets = group.reduce((sum, { dropped }) => sum + (dropped[kind] ?? 0), 0);
+		return packets > 0 ? plural(packets, noun) : [];
+	});
+	const last = flows.length === 0 ? "" : `, last ${flows.join(" and ")}`;
+	return `pods ${someOf(group.map(({ name }) => name))}: networkpolicies ${someOf(policies)} dropped ${drops.join(", ") || "no packet"}${last}`;
+}
+function policyLines(isolatedPods, unready) {
+	const pods = each$1(isolatedPods).map((pod) => isolatedOf(pod, unready));
+	const keyOf = ({ dropped, policies, flows, isUnready }) => JSON.stringify([
+		Object.keys(dropped),
+		policies,
+		flows,
+		isUnready
+	]);
+	const groups = [...Map.groupBy(pods.sort(mostUrgentFirst), keyOf).values()];
+	const more = groups.slice(MAX_GROUPS).flat().length;
+	return [
+		...groups.slice(0, MAX_GROUPS).map(describeGroup),
+		...more > 0 ? [plural(more, "more pod")] : [],
+		...pods.some(({ dropped }) => dropped["dns"]) ? [DNS_ADVICE] : []
+	].map((line) => `isolated: ${line}`);
+}
 // src/diagnostics/summary.ts
 const MAX_OBJECTS = 10;
 const MAX_WARNINGS = 5;
@@ -1833,7 +1894,7 @@ function summarize({ resources, logs = [], withStatus = [], isolatedPods }, told
 		...lines,
 		...more,
 		...unfinishedJobs(each(resources["pods"]), logs).slice(0, MAX_WARNINGS),
-		...policyLines(each(isolatedPods)),
+		...policyLines(isolatedPods, new Set(troubled.flatMap(({ kind, metadata }) => kind === "pods" ? nameOf$1(metadata) : []))),
 		...others.slice(-5).map(describeWarning)
 	].map((line) => shortened(line.replace(/\s+/g, " ")));
 }
@@ -1848,28 +1909,6 @@ function unfinishedJobs(pods, logs) {
 			namespace
 		})}`, line) : [];
 	});
-}
-const DROPPED = {
-	egress: "outgoing packet",
-	dns: "DNS packet",
-	ingress: "incoming packet"
-};
-function policyLines(pods) {
-	const countIn = (group, kind) => group.reduce((sum, { dropped }) => sum + (Number(fields(dropped)[kind]) || 0), 0);
-	const kindsIn = (group) => Object.entries(DROPPED).filter(([kind]) => countIn(group, kind) > 0);
-	const dropsOf = (group) => kindsIn(group).map(([kind, noun]) => plural(countIn(group, kind), noun));
-	const sorted = pods.toSorted((a, b) => kindsIn([b]).length - kindsIn([a]).length);
-	const groups = [...Map.groupBy(sorted, (pod) => `${kindsIn([pod])} ${pod["policies"]}`).values()];
-	const lines = groups.slice(0, MAX_WARNINGS).map((group) => {
-		const policies = someOf([group[0]?.["policies"]].flat().map(String));
-		return `isolated: pods ${someOf(group.map(({ pod }) => String(pod)))}: networkpolicies ${policies} dropped ${dropsOf(group).join(", ") || "no packet"}`;
-	});
-	const more = groups.slice(MAX_WARNINGS).flat().length;
-	return [
-		...lines,
-		...more > 0 ? [`isolated: ${plural(more, "more pod")}`] : [],
-		...countIn(pods, "dns") > 0 ? ["isolated: to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system"] : []
-	];
 }
 const isDefaultStatus = (status) => Object.keys(status).length === 0 || Number(status["observedGeneration"]) < 1;
 const isAbout = (event, { uid }) => uid !== void 0 && fields(event["involvedObject"])["uid"] === uid;
@@ -2150,7 +2189,7 @@ function printReport(report, { fail, warn, inform }, told) {
 	const stopped = waiting.filter(({ cannotStart }) => cannotStart);
 	const others = waiting.filter(({ cannotStart }) => !cannotStart);
 	for (const line of [...describeWaiting(others, told), ...describe(passed, told)]) warn(line);
-	if (passed.some(({ reason }) => reason === "WouldNotStart")) warn("on Kubernetes this would not start; in strict mode (--strict) it does not start here either");
+	if (passed.some(({ reason }) => reason === "WouldNotStart")) warn("on Kubernetes this would not start; on a strict cluster it does not start here either, and fails the job");
 	if (isIncomplete) warn("the cluster was still changing, so not every pod was checked; let the job wait for its pods");
 	for (const line of [
 		...describeGuesses(passed),
@@ -3085,7 +3124,8 @@ function poolFlagsOf(runner, endpoint) {
 	].flatMap((name) => runner.input(name) ? `--${name}=${runner.input(name)}` : []);
 	const flags = [...["strict", "containers"].filter((name) => isOn(runner, name)).map((name) => `--${name}`), ...values];
 	if (imagesOf(runner).length > 0 && !wantsContainers(runner)) throw new KobeError("config", "load needs containers", { fix: "set containers to true, or run `kobe load` in a later step" });
-	if (endpoint === void 0 || flags.length === 0) return flags;
+	if (endpoint === void 0) return [...flags, runner.input("strict") && !isOn(runner, "strict") ? "--no-strict" : "--strict-by-default"];
+	if (flags.length === 0) return flags;
 	throw new KobeError("config", `kubernetes, nodes, containers, strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`, { fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`" });
 }
 async function stopLocalKobe(folder) {
@@ -3169,11 +3209,12 @@ async function lease(runner, given, signal) {
 	});
 	const { id } = bound;
 	runner.mask(accessOf(bound).token);
+	const isStrict = await isStrictCluster(bound, signal) ?? isMeantToBeStrict(runner, target);
 	save({
 		...settings,
 		id,
 		bound,
-		isStrict: await isStrictCluster(bound, signal) ?? isOn(runner, "strict")
+		isStrict
 	});
 	const kubeconfig = join(folder, "kubeconfig");
 	writePrivate(kubeconfig, bound.kubeconfig);
@@ -3208,6 +3249,7 @@ async function lease(runner, given, signal) {
 	runner.report("info", `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`);
 	reportWarnings(runner, api, bound);
 }
+const isMeantToBeStrict = (runner, { source }) => runner.input("strict") ? isOn(runner, "strict") : source === LOCAL && !wantsContainers(runner);
 function reportWarnings(runner, api, bound) {
 	const warning = templateWarning(bound);
 	if (warning !== void 0) runner.report("warning", warning);

@@ -3433,7 +3433,7 @@ spec:
                       - from
                       - to
                 formerSettings:
-                  description: The settings that the nodes had before an unfinished rollout. They show the way back once no unchanged node is left.
+                  description: The last settings that worked, of each group with an unfinished change. Going back leads to them.
                   x-kubernetes-list-type: atomic
                   maxItems: 50
                   type: array

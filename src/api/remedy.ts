@@ -42,7 +42,9 @@ interface Remedy {
 
 /** Returns why `--resume` cannot continue an ended operation, or undefined if it can. */
 export function whyNotResumable(
-  operation: Pick<RemedySubject, 'type' | 'strategy' | 'phase'> & { readonly progress?: { skipped: number } | undefined },
+  operation: Pick<RemedySubject, 'type' | 'strategy' | 'phase'> & {
+    readonly progress?: { skipped: number } | undefined
+  },
 ): 'OtherKind' | 'Done' | undefined {
   const { type, strategy, phase, progress } = operation
   if (type !== 'Rollout' || strategy === 'Replace') return 'OtherKind'

@@ -5,11 +5,12 @@
  * therefore be idempotent. Every backend, including the fake one, is tested with the suite in
  * `test/contract/backend-contract.ts`.
  */
-import type { IsolationStatus } from '../api/v1alpha1/pool-status.ts'
+
 import type { DraftObject, ResourceType } from '../api/resource.ts'
 import type { ManifestEntry } from '../api/v1alpha1/cluster-instance.ts'
 import type { Backend as BackendSpec, ClusterTemplate, Resources } from '../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate, SnapshotSettings } from '../api/v1alpha1/pool-policy.ts'
+import type { IsolationStatus } from '../api/v1alpha1/pool-status.ts'
 import type { Reason } from '../api/v1alpha1/reasons.ts'
 import { CodedError } from '../base/error-code.ts'
 import type { Inspection } from '../core/cleanup/inspection.ts'

@@ -60,7 +60,9 @@ export function entriesOf(config: Kubeconfig, { id, tokenHash, formerHashes = []
   }
   const cluster = pick(config.clusters, (entry) => String(entry.cluster?.server).endsWith(`/${id}`))
   const user = pick(config.users, (entry) =>
-    tokenHash === undefined ? cluster !== undefined && entry.name === cluster.name : [tokenHash, ...formerHashes].includes(hashOf(entry)),
+    tokenHash === undefined
+      ? cluster !== undefined && entry.name === cluster.name
+      : [tokenHash, ...formerHashes].includes(hashOf(entry)),
   )
   const context = pick(config.contexts, (entry) => {
     const matches = [

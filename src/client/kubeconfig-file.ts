@@ -68,7 +68,12 @@ export async function checkKubeconfig(path: string): Promise<void> {
  * Merges the lease's entries into the file under the name `stem`, with a number appended if that name is taken.
  * The entries that `earlier` identifies are replaced, even if they have another token.
  */
-export async function addLease(path: string, lease: LeaseKubeconfig, stem: string, earlier: LeaseMark = { id: lease.id }): Promise<void> {
+export async function addLease(
+  path: string,
+  lease: LeaseKubeconfig,
+  stem: string,
+  earlier: LeaseMark = { id: lease.id },
+): Promise<void> {
   const merge = async () => {
     const file = read(path)
     const config = await configOf(file)

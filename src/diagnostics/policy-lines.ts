@@ -9,7 +9,8 @@ import { someOf } from '../base/some-of.ts'
 const MAX_GROUPS = 5
 const MAX_FLOWS_SHOWN = 2
 const DROPPED = { egress: 'outgoing packet', dns: 'DNS packet', ingress: 'incoming packet' }
-const DNS_ADVICE = 'to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system'
+const DNS_ADVICE =
+  'to allow DNS, add an egress rule for port 53 of the pods k8s-app=kube-dns in the namespace kube-system'
 
 type Fields = Readonly<Record<string, unknown>>
 const each = (value: unknown): Fields[] => (Array.isArray(value) ? value.filter(isRecord) : [])

@@ -3,11 +3,11 @@
  * shape, so the type of each field is checked before use.
  */
 
-import { policyLines } from './policy-lines.ts'
 import { causesOf, type PodCause } from '../api/pod-causes.ts'
 import { isRecord } from '../base/is-record.ts'
 import { someOf } from '../base/some-of.ts'
 import type { Collected } from './collect.ts'
+import { policyLines } from './policy-lines.ts'
 
 const MAX_OBJECTS = 10
 const MAX_WARNINGS = 5
@@ -88,7 +88,10 @@ export function summarize(
     ...lines,
     ...more,
     ...unfinishedJobs(each(resources['pods']), logs).slice(0, MAX_WARNINGS),
-    ...policyLines(isolatedPods, new Set(troubled.flatMap(({ kind, metadata }) => (kind === 'pods' ? nameOf(metadata) : [])))),
+    ...policyLines(
+      isolatedPods,
+      new Set(troubled.flatMap(({ kind, metadata }) => (kind === 'pods' ? nameOf(metadata) : []))),
+    ),
     ...others.slice(-MAX_WARNINGS).map(describeWarning),
   ].map((line) => shortened(line.replace(/\s+/g, ' ')))
 }

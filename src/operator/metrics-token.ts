@@ -40,8 +40,12 @@ export async function keepMetricsToken(
     deleted = new AbortController()
     if (caches.secrets.get(namespace, METRICS_SECRET) === undefined) {
       const data = encodeSecretData({ [POLICY_TOKEN_KEY]: randomBytes(32).toString('hex') })
-      await createIfMissing(client, SECRETS, { metadata: { name: METRICS_SECRET, namespace }, type: 'Opaque', data }).catch(
-        (err: unknown) => log.warn({ err }, `cannot create the Secret ${METRICS_SECRET}, so /metrics refuses every scrape`),
+      await createIfMissing(client, SECRETS, {
+        metadata: { name: METRICS_SECRET, namespace },
+        type: 'Opaque',
+        data,
+      }).catch((err: unknown) =>
+        log.warn({ err }, `cannot create the Secret ${METRICS_SECRET}, so /metrics refuses every scrape`),
       )
     }
     await clock.after(RETRY_MS, AbortSignal.any([signal, deleted.signal]))

@@ -35,7 +35,7 @@ import { examineInstallation } from './doctor/examine-installation.ts'
 import { readHostFeatures } from './host-features.ts'
 import { closesMetrics, keepMetricsToken } from './metrics-token.ts'
 import { readPage } from './read-page.ts'
-import { hasReplicaExited, watchPodDeletion } from './replica-identity.ts'
+import { electionOf } from './replica-identity.ts'
 import { tailoredCrds } from './tailored-crds.ts'
 import { type CertificateEnds, createCertificateMetric } from './tls/certificate-ends.ts'
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
@@ -235,16 +235,6 @@ async function lead(
   await Promise.all(saves)
   // A pod that has given up leadership keeps serving HTTP.
   if (!stop.aborted) await once(stop, 'abort')
-}
-
-function electionOf({ client, namespace, podName: name, log }: OperatorOptions, stop: AbortSignal) {
-  if (name === undefined) return { signal: stop }
-  return {
-    signal: AbortSignal.any([stop, watchPodDeletion(client, { namespace, name }, log, stop)]),
-    hasExited: (holder: string) => hasReplicaExited(client, namespace, holder),
-    // Retry often, because pods are replaced routinely, and no ClusterLease is bound until another replica has taken over.
-    retryPeriodMs: 1000,
-  }
 }
 
 async function serve(

@@ -31,7 +31,7 @@ export async function hasReplicaExited(client: KubeClient, namespace: string, id
  * Returns a signal that aborts when the pod is being deleted. SIGTERM comes too late to hand over leadership: it follows the
  * preStop sleep, and by then a force-deleted pod's token is no longer valid.
  */
-export function watchPodDeletion(
+function watchPodDeletion(
   client: KubeClient,
   { namespace, name }: { readonly namespace: string; readonly name: string },
   log: Log,
@@ -44,4 +44,22 @@ export function watchPodDeletion(
   })
   informer.start(stop).catch((error: unknown) => log.warn({ err: error }, 'cannot watch its own pod'))
   return deleted.signal
+}
+
+interface Replica {
+  readonly client: KubeClient
+  readonly namespace: string
+  readonly podName?: string
+  readonly log: Log
+}
+
+/** Returns the options of the leader election that depend on whether the replica runs in a pod. */
+export function electionOf({ client, namespace, podName: name, log }: Replica, stop: AbortSignal) {
+  if (name === undefined) return { signal: stop }
+  return {
+    signal: AbortSignal.any([stop, watchPodDeletion(client, { namespace, name }, log, stop)]),
+    hasExited: (holder: string) => hasReplicaExited(client, namespace, holder),
+    // Retry often, because pods are replaced routinely, and no ClusterLease is bound until another replica has taken over.
+    retryPeriodMs: 1000,
+  }
 }

@@ -10,7 +10,8 @@ export function describeSettings(groups: readonly FormerSettings[]): string {
       image && `the image ${image}`,
       offering && `the offering ${offering}`,
       rootDiskSizeGB && `a root disk of ${rootDiskSizeGB} GB`,
-      affinityGroups && (affinityGroups.length > 0 ? `the affinity groups ${affinityGroups.join(', ')}` : 'no affinity group'),
+      affinityGroups &&
+        (affinityGroups.length > 0 ? `the affinity groups ${affinityGroups.join(', ')}` : 'no affinity group'),
     ]
     return parts.filter(Boolean).join(' and ') + (groups.length > 1 ? ` for ${group}` : '')
   }

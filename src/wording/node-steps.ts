@@ -96,8 +96,12 @@ const isBlocked = ({
  * Returns the milliseconds that the operation still needs, or undefined if that is unknown. A node that has waited for
  * longer than the rest should take is stuck, whatever the estimate says.
  */
-export function timeLeft(operation: Parameters<typeof isBlocked>[0] & Pick<Operation, 'eta'>, now: number): number | undefined {
+export function timeLeft(
+  operation: Parameters<typeof isBlocked>[0] & Pick<Operation, 'eta'>,
+  now: number,
+): number | undefined {
   const left = Date.parse(operation.eta ?? '') - now
-  const isStuck = (node: Node): boolean => isInProgress(node) && !!obstacleOf(node) && now - Date.parse(node.since) > left
+  const isStuck = (node: Node): boolean =>
+    isInProgress(node) && !!obstacleOf(node) && now - Date.parse(node.since) > left
   return left >= 1_000 && !isBlocked(operation) && !operation.nodes.some(isStuck) ? left : undefined
 }

@@ -37,7 +37,7 @@ resources:
 networkPolicy:
   from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}}]
   egress: [{ports: [{port: 443}]}]
-metrics: {auth: true}
+metrics: {auth: false}
 serviceMonitor:
   enabled: true
   interval: 1m

@@ -10,5 +10,5 @@ service:
 tls: {source: secret, secretName: wildcard}
 crds: {keep: false}
 members: {createNamespace: false}
-vkobe: {enabled: true, syncImage: "registry.example.com/kobe:pinned", ingress: true, gateway: true, metricsApi: true}
+vkobe: {enabled: true, syncImage: "registry.example.com/kobe:pinned", ingress: true, gateway: true, metricsApi: true, allowUnisolated: true}
 velero: {enabled: true, namespace: default, image: "registry.example.com/velero:1", pluginImage: "registry.example.com/velero-aws:1"}

@@ -1,7 +1,7 @@
 /** Defines the ClusterPool kind, which keeps identical clusters ready to be leased. */
 
 import type { Static } from '@sinclair/typebox'
-import { flag, count, defaulted, duration, object, optional, withRules } from '../field.ts'
+import { count, defaulted, duration, flag, object, optional, withRules } from '../field.ts'
 import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'

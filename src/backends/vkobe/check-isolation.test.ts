@@ -10,15 +10,19 @@ async function port(state: 'open' | 'closed'): Promise<number> {
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
   if (state === 'closed') await once(server.close(), 'close')
-  else onTestFinished(() => void server.close())
+  else onTestFinished(() => server[Symbol.asyncDispose]())
   return port
 }
 
 const pod = (restartCount = 0, ready = 'True') =>
   ({
     metadata: { name: 'pool-ci-1-server-0', uid: 'uid' },
-    status: { podIP: '127.0.0.1', conditions: [{ type: 'Ready', status: ready }], containerStatuses: [{ restartCount }] },
-  }) as Pod
+    status: {
+      podIP: '127.0.0.1',
+      conditions: [{ type: 'Ready', status: ready }],
+      containerStatuses: [{ restartCount }],
+    },
+  }) as unknown as Pod
 
 /** Skips the pause between two looks, which is the only wait that nothing can end early. */
 const clock: Clock = {
@@ -27,12 +31,12 @@ const clock: Clock = {
 }
 
 test.each([
-  ['NotEnforced', 'a forbidden port accepts', 'open', ['closed', 'open'], [pod()]],
-  ['Enforced', 'only the allowed port accepts', 'open', ['closed', 'closed'], [pod(), pod()]],
-  ['Unknown', 'no port accepts', 'closed', ['closed', 'closed'], [pod(), pod()]],
-  ['Unknown', 'the pod restarts meanwhile', 'open', ['closed', 'closed'], [pod(), pod(1)]],
-  ['Unknown', 'the pod is not Ready', 'open', ['closed', 'closed'], [pod(0, 'False')]],
-] as const)('the result is %s if %s', async (state, _when, allowed, forbidden, pods) => {
+  ['NotEnforced', 'a forbidden port accepts', ['open', 'closed', 'open'], [pod()]],
+  ['Enforced', 'only the allowed port accepts', ['open', 'closed', 'closed'], [pod(), pod()]],
+  ['Unknown', 'no port accepts', ['closed', 'closed', 'closed'], [pod(), pod()]],
+  ['Unknown', 'the pod restarts meanwhile', ['open', 'closed', 'closed'], [pod(), pod(1)]],
+  ['Unknown', 'the pod is not Ready', ['open', 'closed', 'closed'], [pod(0, 'False')]],
+] as const)('the result is %s if %s', async (state, _when, [allowed, ...forbidden], pods) => {
   const ports = { allowed: await port(allowed), forbidden: await Promise.all(forbidden.map(port)) }
   const reads = [...pods]
   expect(await checkPod(async () => reads.shift()!, ports, clock)).toMatchObject({ state })

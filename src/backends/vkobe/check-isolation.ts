@@ -47,7 +47,10 @@ export async function checkPod(readPod: () => Promise<Pod>, ports: Ports, clock:
     return { state: 'Unknown', message: `pod ${name} does not answer at ${address}, port ${ports.allowed}` }
   const open = ports.forbidden[answers.indexOf('accepted')]
   if (open !== undefined)
-    return { state: 'NotEnforced', message: `Kobe has reached port ${open} of pod ${name}, which its NetworkPolicy forbids` }
+    return {
+      state: 'NotEnforced',
+      message: `Kobe has reached port ${open} of pod ${name}, which its NetworkPolicy forbids`,
+    }
   const after = await readPod()
   return isReady(after) && runOf(after) === runOf(pod)
     ? { state: 'Enforced' }
@@ -64,11 +67,11 @@ const runOf = ({ metadata, status }: Pod): string =>
  * while the others are still open, so that neither a lost pod nor a busy operator looks like a policy.
  */
 async function look(address: string, { allowed, forbidden }: Ports, clock: Clock): Promise<Answer[] | undefined> {
-  using stack = new DisposableStack()
-  const attempts = forbidden.map((port) => stack.use(dial(address, port)))
+  const attempts = forbidden.map((port) => dial(address, port))
   await within(SILENCE_MS, Promise.all(attempts.map(({ ended }) => ended)), clock)
-  const control = stack.use(dial(address, allowed))
+  const control = dial(address, allowed)
   await within(API_TIMEOUT_MS, control.ended, clock)
+  for (const { close } of [...attempts, control]) close()
   return control.answer() === 'accepted' ? attempts.map(({ answer }) => answer()) : undefined
 }
 
@@ -81,7 +84,7 @@ function dial(host: string, port: number) {
     resolve()
   }
   socket.on('connect', end('accepted')).on('error', end('refused'))
-  return { ended, answer: () => answer, [Symbol.dispose]: () => void socket.destroy() }
+  return { ended, answer: () => answer, close: () => socket.destroy() }
 }
 
 async function within(ms: number, work: Promise<unknown>, clock: Clock): Promise<void> {

@@ -2,7 +2,7 @@
  * Implements the backend `vkobe`. Each member is one unprivileged pod with a control plane (upstream or embedded) and
  * the syncer, which runs the guest cluster's pods on the host.
  */
-import { checkIsolation } from './check-isolation.ts'
+
 import { SERVICE_ACCOUNTS } from '../../api/builtin/core.ts'
 import { NODES } from '../../api/builtin/node.ts'
 import { PODS } from '../../api/builtin/pod.ts'
@@ -19,6 +19,7 @@ import { createHostBackend, type HostBackendOptions } from '../parts/pods/host-b
 import { MEMBER_KINDS } from '../parts/pods/kinds.ts'
 import type { HostDriver, HostMember } from '../parts/pods/member.ts'
 import { FINGERPRINT_TARGET } from '../parts/render/manifest.ts'
+import { checkIsolation } from './check-isolation.ts'
 import { findGuestObjects, guestNamespaceLoss, removeGuestNamespace, removeIngresses } from './guest-namespace.ts'
 import { hostNetworkReader, removeCiliumPolicy } from './host-network.ts'
 import { provision } from './provision.ts'

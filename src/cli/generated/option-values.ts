@@ -187,6 +187,7 @@ export interface OptionValues {
   readonly stateDir?: string
   readonly stateless?: boolean
   readonly strict?: boolean
+  readonly strictByDefault?: boolean
   readonly target?: string
   readonly team?: string
   readonly timeout?: string

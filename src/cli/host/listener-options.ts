@@ -25,7 +25,10 @@ export const LISTENER_OPTIONS: readonly OptionDefinition[] = [
       'PEM CA to put in kubeconfigs (default: the self-issued CA; with --tls-cert, clients use their system CAs)',
     complete: 'file',
   },
-  { flags: '--metrics-auth', description: 'require the token in the Secret kobe-metrics for /metrics (default, except on loopback)' },
+  {
+    flags: '--metrics-auth',
+    description: 'require the token in the Secret kobe-metrics for /metrics (default, except on loopback)',
+  },
   { flags: '--no-metrics-auth', description: 'let anybody read /metrics' },
 ]
 

@@ -25,7 +25,8 @@ export const POOL_CHOICE_OPTIONS = [
   },
   {
     flags: '--strict',
-    description: 'keep a simulated pod waiting if Kubernetes would not start it (default, unless the pool says otherwise)',
+    description:
+      'keep a simulated pod waiting if Kubernetes would not start it (default, unless the pool says otherwise)',
   },
   { flags: '--no-strict', description: 'start such a pod, and only warn of it' },
   {
@@ -125,7 +126,9 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
     failOnReferences: input.options.failOnReferences === true || undefined,
   })
   const strict = strictChoice(input, real !== undefined)
-  const simulated = input.options.strict ? 'strict' : firstGiven(input, ['fromFile', ...(Object.keys(checks) as OptionName[])])
+  const simulated = input.options.strict
+    ? 'strict'
+    : firstGiven(input, ['fromFile', ...(Object.keys(checks) as OptionName[])])
   if (real && simulated !== undefined)
     throw usageError(
       `${flagOf(real)} and ${flagOf(simulated)} cannot be used together`,

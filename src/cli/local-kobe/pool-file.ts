@@ -115,7 +115,10 @@ function specOf(source: ParsedFile, { storage, checks = {}, sizing, ...choice }:
     name,
     Array.isArray(value) ? [written[name] ?? [], value].flat() : value,
   ])
-  const embedded = withStrictness({ storage, ...written, ...Object.fromEntries(flags), ...chosenFields(choice) }, choice)
+  const embedded = withStrictness(
+    { storage, ...written, ...Object.fromEntries(flags), ...chosenFields(choice) },
+    choice,
+  )
   return {
     ...spec,
     ...(sizing ?? { scaling, schedule }),

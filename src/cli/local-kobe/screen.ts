@@ -59,7 +59,11 @@ export function printSummary(output: Output, facts: ScreenFacts, loginPath: stri
       ['host API', facts.hostUrl, `kubeconfig ${kubeconfig}${facts.adopted ? ' (was still running)' : ''}`],
       ['HTTP API', facts.httpUrl, 'endpoint for `kobe`; loopback only'],
       ['connect', `${facts.httpsUrl}/connect`, `server of leased kubeconfigs; ${trust}`],
-      ...facts.pools.map((pool) => [`pool ${pool.name}`, `${pool.ready} of ${Math.max(pool.ready, pool.target)} ready`, pool.details]),
+      ...facts.pools.map((pool) => [
+        `pool ${pool.name}`,
+        `${pool.ready} of ${Math.max(pool.ready, pool.target)} ready`,
+        pool.details,
+      ]),
       ...(facts.demo ? [DEMO_ROWS[facts.demo]] : simulationRow(facts.simulatedNodes)),
       ['state', near(facts.statePath), facts.memory ? 'in memory: discarded on exit' : `log ${near(facts.logPath)}`],
     ],

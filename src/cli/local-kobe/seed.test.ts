@@ -3,6 +3,7 @@ import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { KubeError } from '../../kube/errors.ts'
+
 import { ensureFirstPool, ensureLocalAdmin, ensureNamespace, FIRST_POOL, firstPool, firstPoolName } from './seed.ts'
 
 const NAMESPACE = 'kobe-system'
@@ -58,8 +59,9 @@ it.each([
   [{ containers: true }, undefined],
 ] as const)('with %j, a new first pool has strict: %s', async (choice, strict) => {
   const kube = createMemoryKube()
-  await ensureFirstPool(kube, { ...POOL_OPTIONS, ...choice })
-  const { spec } = await kube.get(CLUSTER_POOLS, { name: firstPoolName(choice), namespace: NAMESPACE })
+  const options: Parameters<typeof firstPool>[0] = { ...POOL_OPTIONS, ...choice }
+  await ensureFirstPool(kube, options)
+  const { spec } = await kube.get(CLUSTER_POOLS, { name: firstPoolName(options), namespace: NAMESPACE })
   expect(spec.backend.embedded?.strict).toBe(strict)
 })
 

@@ -128,7 +128,9 @@ const nodeRow = ({
   ready === undefined ? '-' : ready && machine !== 'Stopped' ? 'yes' : 'no',
   cordon === 'none' ? '-' : cordon,
   step ?? '-',
-  [...outOfDate, restartRequired && `restart required: ${restartRequired}`, unread && ageOf(unread)].filter(Boolean).join('; ') || '-',
+  [...outOfDate, restartRequired && `restart required: ${restartRequired}`, unread && ageOf(unread)]
+    .filter(Boolean)
+    .join('; ') || '-',
 ]
 
 const ageOf = ({ knownAt }: NonNullable<NodeRow['unread']>): string => (knownAt ? `as of ${knownAt}` : 'unknown')

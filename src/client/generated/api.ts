@@ -1891,6 +1891,13 @@ export type Node = {
    * Items: One difference.
    */
   outOfDate: string[]
+  /** Set while the provider does not answer. The node's differences are then the last known ones. */
+  unread?: {
+    /** Why its machine cannot be read. */
+    cause: string
+    /** When it was last read (RFC 3339). Without this field, its differences are unknown. */
+    knownAt?: string
+  }
   /** How it requests a restart; absent if it does not. */
   restartRequired?: string
   /** Its step in the current operation. */
@@ -2043,6 +2050,38 @@ export type Operation = {
   message?: string
   /** What to do about a failure or a freeze, as a sentence with commands in backticks. */
   remedy?: string
+  /** How you can go on from it. It is set only for the cluster's last operation, and for a frozen rotation. */
+  recovery?: {
+    /** A rollout with the same request continues it, as `kobe node rollout --resume` does. */
+    resume?: boolean
+    /**
+     * The last settings that worked. A rollout or rotation to them takes it back.
+     *
+     * @maxItems 50
+     *
+     * Items: The settings of one group. Those that need no change are absent.
+     */
+    goBack?: {
+      /** Name of the group. */
+      group: string
+      /** The image. It is set only for an operation that replaces machines. */
+      image?: string
+      /** The machine size. */
+      offering?: string
+      /** The size of the smallest root disk. Disks that have grown keep their size. */
+      rootDiskSizeGB?: number
+      /**
+       * The affinity groups.
+       *
+       * @maxItems 64
+       *
+       * Items: Name of a group.
+       */
+      affinityGroups?: string[]
+    }[]
+    /** It was cancelled before every node had its change. */
+    cutShort?: boolean
+  }
   /** Set while the operation takes no further node down. */
   hold?: {
     /** `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster. */
@@ -2430,6 +2469,8 @@ export type OperationReport = {
   from: string
   /** How long it lasted, or has lasted so far. */
   durationMs: number
+  /** If a gap outlasts the operation: when this report was made, in milliseconds after `from`. */
+  openUntilMs?: number
   /**
    * By their start. A node that was tried again is listed again.
    *
@@ -2777,6 +2818,8 @@ export type Overview = {
     endedUnasked?: boolean
     /** Whether the caller holds it. */
     own: boolean
+    /** How often the caller may still extend it. */
+    extensionsLeft?: number
     /**
      * What the caller may do with it.
      *
@@ -2930,6 +2973,38 @@ export type Overview = {
     message?: string
     /** What to do about a failure or a freeze, as a sentence with commands in backticks. */
     remedy?: string
+    /** How you can go on from it. It is set only for the cluster's last operation, and for a frozen rotation. */
+    recovery?: {
+      /** A rollout with the same request continues it, as `kobe node rollout --resume` does. */
+      resume?: boolean
+      /**
+       * The last settings that worked. A rollout or rotation to them takes it back.
+       *
+       * @maxItems 50
+       *
+       * Items: The settings of one group. Those that need no change are absent.
+       */
+      goBack?: {
+        /** Name of the group. */
+        group: string
+        /** The image. It is set only for an operation that replaces machines. */
+        image?: string
+        /** The machine size. */
+        offering?: string
+        /** The size of the smallest root disk. Disks that have grown keep their size. */
+        rootDiskSizeGB?: number
+        /**
+         * The affinity groups.
+         *
+         * @maxItems 64
+         *
+         * Items: Name of a group.
+         */
+        affinityGroups?: string[]
+      }[]
+      /** It was cancelled before every node had its change. */
+      cutShort?: boolean
+    }
     /** Set while the operation takes no further node down. */
     hold?: {
       /** `Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster. */
@@ -3220,7 +3295,7 @@ export type Overview = {
      *
      * Items: One verb.
      */
-    may: ('cancel' | 'stopWaiting')[]
+    may: ('cancel' | 'stopWaiting' | 'resume' | 'goBack')[]
   }[]
   /**
    * The nodes of `cluster`.
@@ -3244,6 +3319,13 @@ export type Overview = {
     cordoned?: boolean
     /** Why a rollout would restart it; absent if it is up to date. */
     outdated?: string
+    /** Set while the provider does not answer. The node's differences are then the last known ones. */
+    unread?: {
+      /** Why its machine cannot be read. */
+      cause: string
+      /** When it was last read (RFC 3339). Without this field, its differences are unknown. */
+      knownAt?: string
+    }
   }[]
   /**
    * The newest 300 Events about the objects above.
@@ -3827,7 +3909,7 @@ export type PoolUsage = {
     idleHours: number
   }
   /**
-   * The last seven days, and the next one if a forecast is possible.
+   * The last seven days, and the next one.
    *
    * Items: One hour.
    */
@@ -3840,6 +3922,8 @@ export type PoolUsage = {
     idle?: number
     /** The largest size that a forecast expects for it, whether or not the pool has one. */
     forecast?: number
+    /** The most members that the pool will keep Ready in it. For the present hour, this and `forecast` are the sizes now. */
+    warm?: number
   }[]
   /**
    * Why leases waited, the worst first.
@@ -4204,6 +4288,10 @@ export type RolloutPlan = {
     /** A sentence. */
     message: string
   }
+  /** Whether the request would be accepted. While the cluster cannot be read, an accepted rollout waits. */
+  canStart?: boolean
+  /** What the rollout would do although it changes no node. */
+  effect?: string
   /**
    * Every group.
    *

@@ -1,12 +1,12 @@
 /** Lists the nodes of a managed cluster as rows for display. */
 import { formatTimestamp } from '../../api/timestamp.ts'
-import { missingData } from '../../core/nodes/state/problem.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ClusterNode } from '../../core/nodes/model.ts'
 import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
 import { withGroupImage } from '../../core/nodes/state/ledger.ts'
 import { replacementReasons } from '../../core/nodes/state/out-of-date.ts'
+import { missingData } from '../../core/nodes/state/problem.ts'
 import { requestedRestart } from '../../core/nodes/state/restart.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { type ObserveOptions, observeMembers } from './observe-cluster.ts'
@@ -20,7 +20,8 @@ export async function nodeRows(
   const { facts, link } = await observeMembers(deps, cluster, { ...options, orLastMachines: true })
   const listedAt = link?.lastListed && formatTimestamp(deps.clock.now() - deps.clock.monotonic() + link.lastListed.at)
   const cause = facts.machinesKnown ? undefined : missingData({ ...facts, nodesKnown: true })?.message
-  const unread = cause === undefined ? undefined : omitUndefined<NonNullable<NodeRow['unread']>>({ cause, knownAt: listedAt })
+  const unread =
+    cause === undefined ? undefined : omitUndefined<NonNullable<NodeRow['unread']>>({ cause, knownAt: listedAt })
   const version = cluster.status?.upgrade?.version
   return cluster.spec.nodeGroups.flatMap(({ name, settings }) =>
     facts.members

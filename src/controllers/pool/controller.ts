@@ -1,6 +1,5 @@
 /** The pool controller: its event sources and its reconcile function. */
 
-import { IsolationChecks } from './isolation-checks.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../api/resource.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -20,6 +19,7 @@ import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 import { CHART_POLL_MS, localPathsOf } from './chart-digest.ts'
 import { executePool } from './execute.ts'
+import { IsolationChecks } from './isolation-checks.ts'
 import { LeaseTally } from './lease-tally.ts'
 import { observePool } from './observe.ts'
 import { createFailingAddonGauge, observePoolMetrics } from './pool-metrics.ts'

@@ -39,12 +39,13 @@ export class IsolationChecks {
     if (waitMs !== undefined && waitMs > 0) return { result: last?.result, waitMs }
     const running = { pool: observed.pool.metadata.uid, member: member.metadata.uid, result: last?.result }
     this.#checks.set(key, running)
-    this.#check(member).then((result) => {
+    const finish = (result: IsolationStatus): void => {
       if (this.#checks.get(key) !== running) return
       const validMs = VALID_MS[result.state === 'Enforced' ? 'enforced' : 'otherwise']
       this.#checks.set(key, { ...running, result, validUntil: this.#deps.clock.monotonic() + validMs })
       this.#onResult(key)
-    })
+    }
+    this.#check(member).then(finish, (error: unknown) => finish({ state: 'Unknown', message: errorMessage(error) }))
     return { result: running.result }
   }
 
@@ -62,11 +63,7 @@ export class IsolationChecks {
 
   async #check(instance: ClusterInstance): Promise<IsolationStatus> {
     const { backend, target } = memberOf(this.#deps, instance) ?? {}
-    try {
-      const result = target && (await backend?.checkIsolation?.(target))
-      return result ?? { state: 'Unknown', message: `this operator lacks the backend of ${instance.metadata.name}` }
-    } catch (error) {
-      return { state: 'Unknown', message: errorMessage(error) }
-    }
+    const result = target && (await backend?.checkIsolation?.(target))
+    return result ?? { state: 'Unknown', message: `this operator lacks the backend of ${instance.metadata.name}` }
   }
 }

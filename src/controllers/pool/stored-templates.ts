@@ -12,7 +12,7 @@ import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
-import { hasFallback } from '../../core/pool/addon-workloads.ts'
+import { asksForFallback } from '../../core/pool/addon-workloads.ts'
 import type {
   CurrentTemplate,
   KnownHash,
@@ -209,7 +209,8 @@ function reportRefusal(
     kind === 'StoreTemplate'
       ? `the template of revision ${pool.status?.revision} cannot be stored, so no undo, pause or fallback can return to it`
       : `Secret ${templateSecretName(pool.metadata.name, digest)} cannot be updated, so it lacks the latest readiness gates, and a restore would lose the latest history`
-  const reason = hasFallback(pool.spec) && kind === 'StoreTemplate' ? Reason.FallbackFailed : Reason.TemplateNotStored
+  const reason =
+    asksForFallback(pool.spec) && kind === 'StoreTemplate' ? Reason.FallbackFailed : Reason.TemplateNotStored
   if (isNew) recorder.record(pool, { type: 'Warning', reason, message: `${loss}: ${errorMessage(error)}` })
 }
 

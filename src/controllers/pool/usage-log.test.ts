@@ -16,7 +16,7 @@ const POOL = aPool({ backend: { type: 'embedded' } })
 /** Returns a cache with no objects, whose changes the test announces. */
 function feed() {
   const listeners: ((change: object) => void)[] = []
-  const tell = (object: object) => listeners.forEach((listener) => void listener({ type: 'MODIFIED', object }))
+  const tell = (object: object) => listeners.map((listener) => listener({ type: 'MODIFIED', object }))
   return { tell, on: listeners.push.bind(listeners), get: () => POOL, list: () => [POOL], byIndex: () => [] }
 }
 
@@ -43,7 +43,7 @@ function start(clock: FakeClock, client = createMemoryKube(), stopsMembers = tru
 }
 
 function lease(boundAt: number, endedAt?: number): ClusterLease {
-  const { metadata, ...rest } = aLease({ n: 1 })
+  const { metadata, ...rest } = aLease()
   const status = {
     phase: endedAt === undefined ? 'Bound' : 'Expired',
     boundAt: formatTimestamp(boundAt),

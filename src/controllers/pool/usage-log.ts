@@ -3,18 +3,17 @@
  * caches, so that its answers also cover the time since the last write.
  */
 
-import { lastKnown, notAhead, withoutFuture, withRightTimes, withStops } from '../../core/usage/lost-time.ts'
-import { UsageClock } from './usage-clock.ts'
-import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import type { Backend } from '../../backends/backend.ts'
 import { limitingSetting, type SizeSetting } from '../../core/pool/limiting-setting.ts'
 import { optionsInForce } from '../../core/pool/resolve-options.ts'
 import { type FullRecord, withHistory } from '../../core/usage/history.ts'
+import { lastKnown, notAhead, withoutFuture, withRightTimes, withStops } from '../../core/usage/lost-time.ts'
 import {
   entryId,
   intactRecord,
@@ -36,6 +35,7 @@ import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import type { Log } from '../../kube/log.ts'
 import { readRecord, updateRecord, usageOf } from '../../kube/owned-record.ts'
 import { BY_POOL, type ControllerCaches } from '../caches.ts'
+import { UsageClock } from './usage-clock.ts'
 
 export interface UsageDeps {
   readonly client: KubeClient
@@ -169,7 +169,11 @@ export class UsageLog {
     const now = this.#now()
     this.#startedAt = Math.min(this.#startedAt, now)
     for (const seen of this.#seen.values()) {
-      Object.assign(seen, { isUnsaved: true, since: Math.min(seen.since, now), completeFrom: Math.min(seen.completeFrom, now) })
+      Object.assign(seen, {
+        isUnsaved: true,
+        since: Math.min(seen.since, now),
+        completeFrom: Math.min(seen.completeFrom, now),
+      })
       for (const entries of [seen.leases, seen.members] as Map<string, UsageEntry>[])
         for (const entry of entries.values()) entries.set(entry.id, withRightTimes(entry, now))
     }

@@ -1,6 +1,5 @@
 /** Lists the problems of a managed cluster and its latest operation that need a person's attention. */
 
-import { namesOfOngoingGaps } from '../nodes/gaps/report-gaps.ts'
 import { withoutCodes } from '../../api/causes.ts'
 import { remedyInTwoParts, remedyOfFreeze } from '../../api/remedy.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -12,6 +11,7 @@ import { DAY_MS } from '../../base/day.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
+import { namesOfOngoingGaps } from '../nodes/gaps/report-gaps.ts'
 import { freezeName } from '../nodes/state/freeze.ts'
 import { lockOf } from '../nodes/state/held-cluster.ts'
 import { isRefused, reasonOf, remedySubjectOf } from '../nodes/state/operation.ts'
@@ -44,7 +44,9 @@ export function clusterAttention(
 ): Attention[] {
   const { name } = cluster.metadata
   const subject = { cluster, name, operation, now }
-  const causes = [health, outages, freezes, longHold, outcome, earlierFailure, leftovers].flatMap((rule) => rule(subject))
+  const causes = [health, outages, freezes, longHold, outcome, earlierFailure, leftovers].flatMap((rule) =>
+    rule(subject),
+  )
   // Blocked automatic work is reported only if there is no other warning or error, because such a problem is often what blocks it.
   return (causes.some(({ severity }) => severity !== 'note') ? causes : [...causes, ...blockedPolicy(subject)]).map(
     (found) =>

@@ -4,7 +4,6 @@
  * template, unless its addons have yet to start. Among equals, the oldest goes first.
  */
 
-import { awaitsIsolation } from '../pool/isolation.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -13,6 +12,7 @@ import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { memoize } from '../../base/memoize.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 import { awaitsAddons } from '../pool/addon-workloads.ts'
+import { awaitsIsolation } from '../pool/isolation.ts'
 import { bucketOf } from '../pool/member.ts'
 import { whyWithdrawn } from '../pool/revisions/history.ts'
 import { pausedHash, whyOutdated, whyTemplateUnknown } from './current-template.ts'

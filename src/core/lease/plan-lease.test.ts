@@ -63,7 +63,8 @@ describe('the URL of a lease', () => {
   const ingress = { domain: 'example.test', className: 'public', scheme: 'https' as const, port: 8443 }
   const backend = { type: 'vkobe' as const, vkobe: { ...VKOBE_DEFAULTS, ingress } }
   const member = (n: number) => aReady({ n, createdWith: { ...aReady().status!.createdWith!, backend } })
-  const urlOf = (one: ReturnType<typeof aReady>) => next(observe({}, { instances: [one] })).url
+  const isolated = { ...pool, status: { ...pool.status!, isolation: { state: 'Enforced' as const } } }
+  const urlOf = (one: ReturnType<typeof aReady>) => next(observe({}, { pool: isolated, instances: [one] })).url
 
   test('is that of its member, also if the name of the member is used again', () => {
     expect(urlOf(member(1))).toMatch(/^https:\/\/pool-ci-small-1-[0-9a-f]{12}\.example\.test:8443$/)

@@ -75,7 +75,10 @@ function flowOf(
   const known = kind === 'dns' ? network.dns.pod : network.pods.find((one) => one.address === address)
   // An address without a pod has no namespace, so only an `ipBlock` can match it.
   const peer: PodEndpoint = known ?? { address, namespace: '', name: '', labels: {}, namespaceLabels: {}, ports: [] }
-  const [direction, ends] = kind === 'ingress' ? (['Ingress', { from: peer, to: pod }] as const) : (['Egress', { from: pod, to: peer }] as const)
+  const [direction, ends] =
+    kind === 'ingress'
+      ? (['Ingress', { from: peer, to: pod }] as const)
+      : (['Egress', { from: pod, to: peer }] as const)
   const closeness = (name: string): number => {
     const policy = network.policies.find(({ metadata }) => qualifiedName(metadata) === name)
     return policy ? closenessOf(policy, direction, { ...ends, protocol, port }) : 0

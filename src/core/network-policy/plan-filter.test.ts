@@ -1,9 +1,9 @@
-import { flowsIn } from './flow-tables.ts'
 import { BlockList } from 'node:net'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { NetworkPolicy } from '../../api/builtin/networking.ts'
 import { rangesOf } from './address-ranges.ts'
+import { flowsIn } from './flow-tables.ts'
 import { withDrops, withFlows, withPolicies } from './isolation-log.ts'
 import { type ClusterNetwork, dropCountsIn, planFilter, renderRestore } from './plan-filter.ts'
 import { blockersOf, type PodEndpoint } from './policies.ts'
@@ -190,16 +190,23 @@ it('dropped packets add up, and stay with their policy after it is deleted', () 
 })
 
 it('a drop names its flow, and only the policies that could have caused it, the closest first', () => {
-  const egress = (name: string, ...rules: object[]) => policyOf({ policyTypes: ['Egress'], egress: rules }, 'shop', name)
+  const egress = (name: string, ...rules: object[]) =>
+    policyOf({ policyTypes: ['Egress'], egress: rules }, 'shop', name)
   const toDb = { to: [{ podSelector: { matchLabels: { app: 'db' } } }], ports: [{ port: 80 }] }
-  const network = networkOf(policyOf({ policyTypes: ['Ingress'] }, 'shop', 'a-in'), egress('b-deny'), egress('c-db', toDb))
+  const network = networkOf(
+    policyOf({ policyTypes: ['Ingress'] }, 'shop', 'a-in'),
+    egress('b-deny'),
+    egress('c-db', toDb),
+  )
   const plan = planFilter(network, NODES[0])
   const tables = `/proc/net/ipt_hashlimit/egress-tcp-7:86390 10.244.1.2:0->10.244.1.3:81 32000 160000 32000
 /proc/net/ipt_hashlimit/egress-tcp-7:86398 10.244.1.2:0->172.17.0.2:6443 32000 160000 32000
 /proc/net/ipt_hashlimit/egress-udp-6:86399 10.244.1.2:0->10.244.1.3:99 32000 160000 32000`
   const counted = withDrops(withPolicies(new Map(), plan), plan, [{ address: WEB.address, kind: 'egress', packets: 4 }])
   const later = planFilter(networkOf(...network.policies, egress('d-later')), NODES[0])
-  expect(withPolicies(withFlows(counted, { plan, network }, flowsIn(tables, 7), 1000), later).get('shop/web')).toMatchObject({
+  expect(
+    withPolicies(withFlows(counted, { plan, network }, flowsIn(tables, 7), 1000), later).get('shop/web'),
+  ).toMatchObject({
     policies: ['shop/b-deny', 'shop/c-db'],
     flows: [
       { peer: 'the control node 172.17.0.2', port: '6443', at: 998 },

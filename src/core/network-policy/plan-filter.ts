@@ -40,7 +40,10 @@ export interface FilterPlan {
   /** The rules in the format of iptables-restore, or none if no policy affects a pod of the node. */
   readonly rules: readonly string[]
   /** The node's pods, each with the policies that can drop each kind of its packets, as `namespace/name`. */
-  readonly pods: readonly { readonly pod: PodEndpoint; readonly policies: Readonly<Record<keyof Dropped, readonly string[]>> }[]
+  readonly pods: readonly {
+    readonly pod: PodEndpoint
+    readonly policies: Readonly<Record<keyof Dropped, readonly string[]>>
+  }[]
 }
 
 /** The packets that one rule has dropped for the pod with this address. */

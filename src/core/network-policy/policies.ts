@@ -92,6 +92,11 @@ export function blockersOf(policies: readonly NetworkPolicy[], connection: Conne
 /** Rates how close a policy comes to allowing a connection: 2 if one of its rules has the peer, and 1 if one has the port. */
 export function closenessOf(policy: NetworkPolicy, direction: Direction, connection: Connection): number {
   const rules = rulesOf(policy, direction)
-  if (rules.some((rule) => rule.peers.length > 0 && hasPeer(rule, direction === 'Egress' ? connection.to : connection.from))) return 2
+  if (
+    rules.some(
+      (rule) => rule.peers.length > 0 && hasPeer(rule, direction === 'Egress' ? connection.to : connection.from),
+    )
+  )
+    return 2
   return rules.some(({ ports }) => ports.some((one) => hasPort(one, connection))) ? 1 : 0
 }

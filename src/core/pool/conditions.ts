@@ -5,7 +5,6 @@
  * intervene.
  */
 
-import { unisolatedPool } from './isolation.ts'
 import type { PoolStatus, UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { PoolPhase } from '../../api/v1alpha1/phases.ts'
@@ -14,6 +13,7 @@ import { plural } from '../../base/plural.ts'
 import { type Finding, type Findings, withFindings } from '../findings.ts'
 import type { Note } from '../plan.ts'
 import type { PartialPlan, PoolFacts } from './facts.ts'
+import { unisolatedPool } from './isolation.ts'
 import { cannotCreate, stalledCause } from './notice.ts'
 import { healthyAt } from './phase.ts'
 import { failedRevision, pausedPool, unprovenPool } from './revisions/notices.ts'

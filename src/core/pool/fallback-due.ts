@@ -10,14 +10,20 @@ import { asksForFallback, awaitedWorkloads, hasFallback, holdsForAddons } from '
 import { revisionBegan } from './fallback.ts'
 import { isOfCurrentRevision, type Member } from './member.ts'
 import type { PoolObserved } from './observed.ts'
-import type { TemplateProof } from './proof.ts'
 import { type History, hasNewGates } from './revisions/history.ts'
 import { unsupportedParts } from './unsupported.ts'
+
+/** The parts of the template's proof that decide. */
+interface Evidence {
+  readonly triesGates?: boolean
+  readonly workingSpecHash: string | undefined
+  readonly excused: readonly string[]
+}
 
 export function isFallbackDue(
   observed: PoolObserved,
   history: History,
-  proof: TemplateProof,
+  proof: Evidence,
   members: readonly Member[],
 ): boolean {
   const { spec } = observed.pool
@@ -30,7 +36,7 @@ export function isFallbackDue(
   return showsFault(observed, proof, members) || isDueByStatus(observed, members)
 }
 
-function showsFault(observed: PoolObserved, { excused }: TemplateProof, members: readonly Member[]): boolean {
+function showsFault(observed: PoolObserved, { excused }: Evidence, members: readonly Member[]): boolean {
   const isFaulty = ({ failed, unschedulable, workloads }: Member): boolean =>
     failed || unschedulable || awaitedWorkloads(observed.pool.spec, workloads, excused).some(({ reason }) => reason)
   return members.filter(isOfCurrentRevision).some(isFaulty) || unsupportedParts(observed).length > 0

@@ -28,7 +28,10 @@ interface Given {
 function plan({ stored, seen, spec, allowsUnisolated = false, instances = [guest()] }: Given) {
   const pool = aPool({ size: 1, ...spec }, stored && { status: { isolation: stored } as PoolStatus })
   const observed = observedPool({ pool, instances, isolation: seen })
-  const { status, actions } = planPool({ ...observed, capabilities: { ...observed.capabilities, allowsUnisolated } }, T0)
+  const { status, actions } = planPool(
+    { ...observed, capabilities: { ...observed.capabilities, allowsUnisolated } },
+    T0,
+  )
   const reasonOf = (type: 'Available' | 'Stalled') => findCondition(status.conditions, type)?.reason
   const leases = candidatesOf({ ...pool, status }, instances, { pending: [] }).length > 0
   expect(actions.map(({ kind }) => kind)).not.toContain('RecycleInstance')

@@ -52,7 +52,11 @@ const ACCEPT = "set the pool's spec.allowUnisolated, or the chart's value vkobe.
 function isolationNote(isolation: IsolationStatus | undefined): Note | undefined {
   if (permitsLeases(isolation)) return undefined
   if (isolation === undefined)
-    return { reason: Reason.CheckingIsolation, message: 'checking that the host enforces NetworkPolicies', level: 'Info' }
+    return {
+      reason: Reason.CheckingIsolation,
+      message: 'checking that the host enforces NetworkPolicies',
+      level: 'Info',
+    }
   const message =
     isolation.state === 'NotEnforced'
       ? `no cluster is leased, because the host does not enforce NetworkPolicies: ${isolation.message}. Use a network plugin that enforces them. To let leased clusters reach every pod and node of the host instead, ${ACCEPT}`

@@ -4,8 +4,6 @@
  * first entry of `CAUSES` that applies is used.
  */
 
-import { noPlace } from './resolve-options.ts'
-import { stalledByHost, unisolatedPool } from './isolation.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
@@ -16,9 +14,10 @@ import { addonNotStarted, addonsStarting } from './addon-notice.ts'
 import type { PartialPlan, PoolFacts } from './facts.ts'
 import { failingFallback, withFallbackState } from './fallback-notice.ts'
 import { ignoredSettings } from './ignored-settings.ts'
+import { stalledByHost, unisolatedPool } from './isolation.ts'
 import { limitingSetting } from './limiting-setting.ts'
 import { isOfCurrentRevision, type Member } from './member.ts'
-import { ceilingField } from './resolve-options.ts'
+import { ceilingField, noPlace } from './resolve-options.ts'
 import { failedRevision, pausedPool, pinnedPool, stalledByPin, untestedGates, withUndo } from './revisions/notices.ts'
 import { inBackoff } from './rules/backoff.ts'
 import { isStaying } from './snapshots/gather.ts'

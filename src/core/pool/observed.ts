@@ -1,11 +1,11 @@
 /** Defines the input of `planPool`. The pool controller gathers it before each reconcile, so that the planner itself reads nothing. */
 
-import type { IsolationStatus } from '../../api/v1alpha1/pool-status.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, ForecastStatus, PoolStatus, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import type { JobResult, Revision } from '../../api/v1alpha1/pool-revisions.ts'
+import type { IsolationStatus } from '../../api/v1alpha1/pool-status.ts'
 import type { BackendSet } from '../instance/unmanaged.ts'
 import type { Build, StoredRecord } from './revisions/history.ts'
 import type { SpecHashInputs, TemplateParts } from './spec-hash.ts'

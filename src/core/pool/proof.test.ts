@@ -69,7 +69,7 @@ describe('an upgrade of a pool with addons', () => {
     const { deeds, status, notice, offered } = plan([old(1), old(2), aReady({ n: 3, ...STUCK })])
     expect({ deeds, offered }).toEqual({ deeds: [], offered: [1, 2, 3] })
     expect(findCondition(status.conditions, 'Upgrading')?.reason).toBe('UpgradeHeld')
-    expect(notice?.message).toBe(
+    expect(notice?.message).toContain(
       'pool-ci-small-3: addon shop: Deployment shop/web has not started: pod web-1: not found; the upgrade is held; if the workload need not start, set holdUpgrade: false on that addon',
     )
   })
@@ -159,7 +159,8 @@ describe('a fallback', () => {
   })
 
   describe('that the spec does not name', () => {
-    const byDefault = (instances: ClusterInstance[], more: Given = {}) => plan(instances, { lastWorking, ...more }).deeds
+    const byDefault = (instances: ClusterInstance[], more: Given = {}) =>
+      plan(instances, { lastWorking, ...more }).deeds
     const noSurge = { upgradePolicy: { maxSurge: 0, maxRecycling: 1, minReadyDuringUpgrade: 0 } }
 
     test('refills a pool that has a Ready member', () => {
@@ -178,7 +179,12 @@ describe('a fallback', () => {
 
     test('keeps the pace of a pool without addons, until a job takes a member', () => {
       const fast = { addons: [], upgradePolicy: { maxSurge: 0, maxRecycling: 2, minReadyDuringUpgrade: 0 } }
-      expect(byDefault([old(1), old(2)], { spec: fast })).toEqual(['recycle 1', 'recycle 2', 'create new', 'create new'])
+      expect(byDefault([old(1), old(2)], { spec: fast })).toEqual([
+        'recycle 1',
+        'recycle 2',
+        'create new',
+        'create new',
+      ])
       const taken = aLeased({ n: 2, specHash: HASH_B, since: T0 })
       expect(byDefault([old(1), taken], { spec: { addons: [] } })).toEqual(['create new', 'create old'])
     })

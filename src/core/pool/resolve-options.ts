@@ -103,5 +103,5 @@ export const ceilingField = ({ scaling }: ClusterPool['spec']): string =>
   scaling === undefined ? 'spec.maxClusters' : 'spec.scaling.maxClusters'
 
 /** Says why a pool whose limit is 0 serves no lease. Releasing a lease would not help there. */
-export const noPlace = (spec: PoolSpec): string =>
+export const noPlace = (spec: ClusterPool['spec']): string =>
   `the pool creates no members, because ${ceilingField(spec)} is 0; raise that limit`

@@ -1,6 +1,5 @@
 /** Computes a pool's whole status anew in each reconcile, so that fields that no longer apply are cleared. */
 
-import { isolationOf } from './isolation.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
@@ -8,6 +7,7 @@ import { poolConditions } from './conditions.ts'
 import { highestIndex, type PartialPlan, type PoolFacts } from './facts.ts'
 import { failureStatus } from './failures.ts'
 import { overriddenSize } from './ignored-settings.ts'
+import { isolationOf } from './isolation.ts'
 import { placesOf } from './member.ts'
 import { poolPhase } from './phase.ts'
 import { countQueueTimeouts } from './queue-timeouts.ts'

@@ -53,7 +53,12 @@ function pastWeek({ since, days }: History, now: number): Hour[] {
 }
 
 /** Returns what the pool will keep warm now, and at most in each hour of the next day. */
-function nextDay(history: History, forecast: Forecast | undefined, { pool, defaultCreates }: Asked, now: number): Hour[] {
+function nextDay(
+  history: History,
+  forecast: Forecast | undefined,
+  { pool, defaultCreates }: Asked,
+  now: number,
+): Hour[] {
   const present = now - (now % HOUR_SECONDS)
   const range = { start: now * 1000, end: (present + DAY_SECONDS + HOUR_SECONDS) * 1000 }
   const scheduled = scheduledSizes(pool, defaultCreates, range)

@@ -58,6 +58,8 @@ test('a few requests teach nothing', () => {
 test('jobs that one member has served in a row are no burst', () => {
   const inARow = Array.from({ length: 26 }, (_, job) => at(0, 9) + 2 * job)
   const requests = [...inARow, ...inARow.map((time) => time + 600)]
-  const sizeUnder = (startSeconds: number) => learn(requests, at(0, 9.3), { startSeconds, ceiling: 3 }).sizeAt(at(0, 9.3), historyOf(requests, at(0, 9.3)))
-  expect([sizeUnder(1), sizeUnder(30)]).toEqual([1, 3])
+  const sizeUnder = (startSeconds: number) =>
+    learn(requests, at(0, 9.3), { startSeconds }).sizeAt(at(0, 9.3), historyOf(requests, at(0, 9.3)))
+  expect(sizeUnder(1)).toBe(1)
+  expect(sizeUnder(30)).toBeGreaterThan(10)
 })

@@ -122,7 +122,8 @@ export function withHistory(record: UsageRecord, now: number, agedAt = now): Ful
   const history: History = record.history ?? { since, days: [] }
   const ledger = new Ledger(history.days, dayOf(agedAt), record.stops)
   // An entry that has ended before the record begins was counted before it was dropped, although its object may still exist.
-  const isPast = ({ endedAt = since }: UsageEntry): boolean => record.history !== undefined && endedAt < since
+  const isPast = ({ endedAt = since, countedUntil = endedAt }: UsageEntry): boolean =>
+    record.history !== undefined && Math.max(endedAt, countedUntil) < since
   function count<Entry extends UsageEntry>(entry: Entry, from: number | undefined, team?: () => string): Entry {
     const { countedUntil = from, endedAt = now } = entry
     const until = Math.max(endedAt, from ?? 0)

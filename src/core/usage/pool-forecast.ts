@@ -1,5 +1,5 @@
 /** Applies the forecast to a pool: it derives the goal from the spec, and words the result for the status. */
-import { HOUR_SECONDS } from './history.ts'
+
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ForecastStatus, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { plural } from '../../base/plural.ts'
@@ -7,6 +7,7 @@ import type { PoolOptions } from '../pool/resolve-options.ts'
 import { isTimeZone } from '../weekly/time-zone.ts'
 import { SLOT_SECONDS } from './depths.ts'
 import { Forecast, type Goal, MIN_REQUESTS } from './forecast.ts'
+import { HOUR_SECONDS } from './history.ts'
 import type { History } from './record.ts'
 
 /** What Kobe suggests, and assumes when it says what a forecast would have saved. */
@@ -76,5 +77,8 @@ export function pastSizes(
     { length: Math.floor((to - slotStart(from)) / SLOT_SECONDS) + 1 },
     (_, at) => slotStart(from) + at * SLOT_SECONDS,
   )
-  return starts.map((at) => ({ from: at, size: Math.max(ownAt(Math.max(at, from)), sizeInForce(forecast, history, at, to)) }))
+  return starts.map((at) => ({
+    from: at,
+    size: Math.max(ownAt(Math.max(at, from)), sizeInForce(forecast, history, at, to)),
+  }))
 }

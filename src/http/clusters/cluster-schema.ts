@@ -222,10 +222,13 @@ const clusterFields = {
   conditions: optional(array('Absent when there are none.', ConditionView)),
 }
 
-export const Unread = object("Set while the provider does not answer. The node's differences are then the last known ones.", {
-  cause: text('Why its machine cannot be read.'),
-  knownAt: optional(text('When it was last read (RFC 3339). Without this field, its differences are unknown.')),
-})
+export const Unread = object(
+  "Set while the provider does not answer. The node's differences are then the last known ones.",
+  {
+    cause: text('Why its machine cannot be read.'),
+    knownAt: optional(text('When it was last read (RFC 3339). Without this field, its differences are unknown.')),
+  },
+)
 
 const NodeView = object(
   'One node.',

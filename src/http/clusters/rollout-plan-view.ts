@@ -1,12 +1,11 @@
 /** Converts a rollout plan to the form in which the HTTP API returns it. */
 
-import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../../base/some-of.ts'
-import type { RolloutRequest } from '../../core/nodes/state/cluster-insight.ts'
 import { hash } from 'node:crypto'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
-import type { PlannedBatch, RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
+import { someOf } from '../../base/some-of.ts'
+import type { PlannedBatch, RolloutPlan, RolloutRequest } from '../../core/nodes/state/cluster-insight.ts'
 import { ApiError } from '../errors.ts'
 import { noteView } from '../server/note-schema.ts'
 import type { RolloutPlanView } from './rollout-plan-schema.ts'

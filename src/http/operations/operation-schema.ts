@@ -1,12 +1,17 @@
 /** Defines the request and response schemas of the operation routes, whose field names are in camelCase. */
 
-import { formerSettingsList } from '../../api/v1alpha1/operation-result.ts'
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { ForcedPodsSchema } from '../../api/v1alpha1/availability-status.ts'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
-import { GapsSchema, HoldSchema, NodeCauseSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
+import {
+  formerSettingsList,
+  GapsSchema,
+  HoldSchema,
+  NodeCauseSchema,
+  ResultSchema,
+} from '../../api/v1alpha1/operation-result.ts'
 import { OrderBySchema } from '../../api/v1alpha1/rollout-fields.ts'
 import {
   AllowLastWorker,

@@ -1,7 +1,5 @@
 /** Converts a NodeOperation to the form in which the HTTP API returns it. */
-import { afterCancellation } from '../../api/remedy.ts'
-import { recoveryOf } from './recovery.ts'
-import { remedyText } from '../../api/remedy.ts'
+import { afterCancellation, remedyText } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -13,6 +11,7 @@ import { isUnfinished } from '../../core/nodes/run/operation-status.ts'
 import { hasEnded, isRefused, reasonOf, remedySubjectOf } from '../../core/nodes/state/operation.ts'
 import type { OperationView } from './operation-schema.ts'
 import { presentStatus } from './present-outcome.ts'
+import { recoveryOf } from './recovery.ts'
 
 /**
  * Returns the API's view of an operation. `now` is in epoch milliseconds. Without `cluster`, the remedy assumes that no

@@ -11,9 +11,9 @@ import type { RouteDeps } from '../server/route-deps.ts'
 import { EVENT_STREAM } from '../server/schema.ts'
 import { eventSource } from './event-source.ts'
 import { createFeeds, type Entry, type Feed, type Feeds } from './feed.ts'
-import { type Collection, MAX_EVENTS, Overview, OverviewQuery } from './overview-schema.ts'
 import { nodeSource } from './node-source.ts'
-import { cachedSources, } from './sources.ts'
+import { type Collection, MAX_EVENTS, Overview, OverviewQuery } from './overview-schema.ts'
+import { cachedSources } from './sources.ts'
 
 const overviewRoute = routeSchemas({
   tags: ['status'],

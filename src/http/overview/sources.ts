@@ -239,8 +239,14 @@ function operationEntry({ caches, namespace }: HttpDeps, operation: NodeOperatio
   })
 }
 
-function recoveriesFor(rule: Principal['rule'], { cluster, recovery = {} }: Pick<Item<'operations'>, 'cluster' | 'recovery'>) {
+function recoveriesFor(
+  rule: Principal['rule'],
+  { cluster, recovery = {} }: Pick<Item<'operations'>, 'cluster' | 'recovery'>,
+) {
   const mayRoll = (withSettings: boolean): boolean =>
     verbsFor('Rollout', withSettings).every((verb) => mayOnCluster(rule, verb, cluster))
-  return granted({ resume: recovery.resume === true && mayRoll(false), goBack: recovery.goBack !== undefined && mayRoll(true) })
+  return granted({
+    resume: recovery.resume === true && mayRoll(false),
+    goBack: recovery.goBack !== undefined && mayRoll(true),
+  })
 }

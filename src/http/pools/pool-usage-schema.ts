@@ -31,7 +31,9 @@ const HourView = object('One hour.', {
   idle: optional(Type.Number({ description: 'The mean number of Ready members.' })),
   forecast: optional(count('The largest size that a forecast expects for it, whether or not the pool has one.')),
   warm: optional(
-    count('The most members that the pool will keep Ready in it. For the present hour, this and `forecast` are the sizes now.'),
+    count(
+      'The most members that the pool will keep Ready in it. For the present hour, this and `forecast` are the sizes now.',
+    ),
   ),
 })
 

@@ -40,7 +40,14 @@ export interface OpenBackends {
 interface OpenBackendsOptions
   extends Omit<
     BackendContext,
-    'allowsUnisolated' | 'clock' | 'compileCacheDir' | 'inCluster' | 'ownPod' | 'simulateWorkloads' | 'syncArch' | 'velero'
+    | 'allowsUnisolated'
+    | 'clock'
+    | 'compileCacheDir'
+    | 'inCluster'
+    | 'ownPod'
+    | 'simulateWorkloads'
+    | 'syncArch'
+    | 'velero'
   > {
   readonly client: ClosableKubeClient
   /**

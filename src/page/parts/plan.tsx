@@ -55,10 +55,10 @@ export function PlanPreview({ plan, scrolls }: { plan: Plan; scrolls?: boolean }
         </Notice>
       )}
       {plan.effect && (
-<p>
-<Sentence text={plan.effect} />
-</p>
-)}
+        <p>
+          <Sentence text={plan.effect} />
+        </p>
+      )}
       {urgent.map(({ message }) => (
         <Notice key={message} tone="warn">
           <Sentence text={message} />

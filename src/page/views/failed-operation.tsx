@@ -51,16 +51,18 @@ export function stoppedOperation(
  */
 export function nextStep(operation: OperationItem, cluster: ClusterItem): string | undefined {
   const { remedy, phase, may, recovery } = operation
-  const back = may.includes('goBack') && `choose ${GO_BACK}`
-  const resume = may.includes('resume') && 'choose Resume'
-  const either = (...steps: (string | false | undefined)[]): string => steps.filter(Boolean).join('; or ')
+  const [back, resume] = [choose(GO_BACK, may.includes('goBack')), choose('Resume', may.includes('resume'))]
   const finish = resume || `run \`${resumeCommand(operation)}\` to finish it`
   if (recovery?.cutShort) return back || resume ? either(finish, back) : remedy
   if (hasLeftWork(operation)) return `remove the cause, then ${finish}`
   const advice = remedyOf(operation)?.advice
-  const onward = phase === 'Frozen' ? mayUnfreeze(cluster) && 'choose Unfreeze' : resume
+  const onward = phase === 'Frozen' ? choose('Unfreeze', mayUnfreeze(cluster)) : resume
   return remedy && advice && onward ? either(`${advice}, then ${onward}`, back) : remedy
 }
+
+const choose = (button: string, isShown: boolean): string | undefined => (isShown ? `choose ${button}` : undefined)
+
+const either = (...steps: (string | undefined)[]): string => steps.filter(Boolean).join('; or ')
 
 const mayUnfreeze = ({ freezes, may }: ClusterItem): boolean => freezes !== undefined && may.includes('rollout')
 
@@ -158,8 +160,10 @@ const ResumeDialog = ({ operation, cluster }: Props) => (
     title={`Resume the rollout of ${operation.cluster}?`}
     confirm="Resume"
   >
-    <p>A new rollout continues with the same nodes and limits. It skips the nodes that are done.
-{operation.phase === 'Failed' && ' Repair the cause of the failure first, or it fails again.'}</p>
+    <p>
+      A new rollout continues with the same nodes and limits. It skips the nodes that are done.
+      {operation.phase === 'Failed' && ' Repair the cause of the failure first, or it fails again.'}
+    </p>
   </PlannedRollout>
 )
 
@@ -179,8 +183,8 @@ const GoBackDialog = ({ operation, cluster, former }: GoBackProps) => (
     confirm={GO_BACK}
   >
     <p>
-      Kobe stores these settings, which are the last that worked, and rolls the changed nodes back to them. A disk that has
-      grown keeps its size.
+      Kobe stores these settings, which are the last that worked, and rolls the changed nodes back to them. A disk that
+      has grown keeps its size.
     </p>
   </PlannedRollout>
 )

@@ -1,9 +1,9 @@
-import { RequestError } from '../request.ts'
 import { useState } from 'preact/hooks'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
+import { RequestError } from '../request.ts'
 import { call } from '../session.ts'
 
 type Lease = Item<'leases'>
@@ -27,7 +27,8 @@ async function endOf(lease: Lease): Promise<string | undefined> {
     if (phase === 'Expired') return `${nameOf(lease)} had already expired.`
     return `${nameOf(lease)} had already ended${message ? `: ${message}` : ''}.`
   } catch (error) {
-    if (error instanceof RequestError && error.reason === 'lease_not_found') return `${nameOf(lease)} had already ended.`
+    if (error instanceof RequestError && error.reason === 'lease_not_found')
+      return `${nameOf(lease)} had already ended.`
     throw error
   }
 }
@@ -74,7 +75,9 @@ export function LeaseDialog({ pools }: { pools: readonly Item<'pools'>[] }) {
 export function ForkDialog({ lease }: { lease: Lease }) {
   const onSubmit = async (submission: Submission) => {
     const cleanup_mode = lease.verified ? 'VerifiedDestroy' : null
-    const fork = await call('createLease', { body: { from: lease.name, cleanup_mode, ...requested(submission) } }).catch(explainedFor(lease))
+    const fork = await call('createLease', {
+      body: { from: lease.name, cleanup_mode, ...requested(submission) },
+    }).catch(explainedFor(lease))
     return `You requested a copy of ${nameOf(lease)}.${grantedFor(fork)}`
   }
   return (
@@ -94,7 +97,9 @@ export function ExtendDialog({ lease }: { lease: Lease }) {
   return (
     <Dialog title={`Extend ${nameOf(lease)}`} confirm="Extend" onSubmit={onSubmit}>
       <Field name="extend_ttl" label="Time to add" defaultValue="30m" required />
-      {lease.extensionsLeft === 1 && <p>This is the last extension that your policy allows, so add all the time that you need.</p>}
+      {lease.extensionsLeft === 1 && (
+        <p>This is the last extension that your policy allows, so add all the time that you need.</p>
+      )}
     </Dialog>
   )
 }
@@ -120,7 +125,9 @@ export function ReleaseDialog({ lease, forks }: { lease: Lease; forks: readonly 
           ? 'The request leaves the queue.'
           : 'The cluster is destroyed with everything in it. This cannot be undone.'}
       </p>
-      {!lease.own && forks.length > 0 && <p>This also ends {forks.map(nameOf).join(', ')}, because no copy has been taken yet.</p>}
+      {!lease.own && forks.length > 0 && (
+        <p>This also ends {forks.map(nameOf).join(', ')}, because no copy has been taken yet.</p>
+      )}
       {!lease.own && <Field name="reason" label={`Reason, which ${lease.holder} will see`} />}
     </Dialog>
   )

@@ -58,7 +58,11 @@ function Sections({ leases, mayLease }: { leases: readonly Lease[]; mayLease: bo
   return (
     <>
       <Section title="In use" all={leases} leases={shown.filter(({ phase }) => phase === 'Bound')} />
-      <Section title="Queue" all={leases} leases={queue.sort((a, b) => (a.queuePosition ?? 0) - (b.queuePosition ?? 0))} />
+      <Section
+        title="Queue"
+        all={leases}
+        leases={queue.sort((a, b) => (a.queuePosition ?? 0) - (b.queuePosition ?? 0))}
+      />
       <Section title="Ended" all={leases} leases={shown.filter((lease) => !isActive(lease))} />
     </>
   )

@@ -56,7 +56,9 @@ export function Nodes({ cluster, nodes, steps, wereRestored }: NodesProps) {
       )}
       {unread && (
         <Notice tone="warn">
-          <Sentence text={`${unread.cause}. ${unread.knownAt ? `Their settings are shown as of ${unread.knownAt}` : 'Their settings are unknown'}`} />
+          <Sentence
+            text={`${unread.cause}. ${unread.knownAt ? `Their settings are shown as of ${unread.knownAt}` : 'Their settings are unknown'}`}
+          />
         </Notice>
       )}
       {all.length > 0 && shown.length === 0 && <NoMatch />}

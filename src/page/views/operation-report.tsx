@@ -40,7 +40,8 @@ const TONES: Readonly<Record<string, string>> = {
 const STEP_TONES = new Map(
   Object.entries(STAGES).flatMap(([stage, steps]) => steps.map((step) => [step, TONES[stage]])),
 )
-const toneOf = ({ step }: Turn['steps'][number]): string => STEP_TONES.get(step) ?? (step === 'Skipped' ? 'warn' : 'bad')
+const toneOf = ({ step }: Turn['steps'][number]): string =>
+  STEP_TONES.get(step) ?? (step === 'Skipped' ? 'warn' : 'bad')
 
 /** The most nodes that each get a row. More are drawn as one chart, followed by rows for the unfinished and slowest nodes. */
 const MAX_ROWS = 30
@@ -50,7 +51,8 @@ export function Report({ name }: { name: string }) {
   const live = operations?.find((one) => one.name === name)
   const { answer: report, problem } = usePolled(
     () => call('getOperationReport', { params: { name } }),
-    ({ operation, nodes, openUntilMs }) => (operation.ended && openUntilMs === undefined ? undefined : Math.max(2_000, nodes.length * 20)),
+    ({ operation, nodes, openUntilMs }) =>
+      operation.ended && openUntilMs === undefined ? undefined : Math.max(2_000, nodes.length * 20),
     // The end of an outage that has outlasted its operation is shown without waiting for the next poll.
     `${live?.ended && hasOutage(live)}`,
   )

@@ -56,9 +56,7 @@ export function Outages({ operation }: { operation: OperationItem }) {
       {over.length > 0 && (
         <Notice tone="warn">
           <List class="remarks" items={byName(over).sort((a, b) => b.seconds - a.seconds)} first={5}>
-            {({ name, seconds, onset }) => (
-              <Prose text={`Was down: ${name}, for ${elapsed(seconds * 1000)}${onset}`} />
-            )}
+            {({ name, seconds, onset }) => <Prose text={`Was down: ${name}, for ${elapsed(seconds * 1000)}${onset}`} />}
           </List>
           {omitted && <p>Shorter outages are not listed.</p>}
         </Notice>

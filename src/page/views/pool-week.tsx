@@ -80,14 +80,25 @@ interface Axis {
   readonly now: number
 }
 
-const Series = ({ hours, now, top, title, children }: Axis & { top: number; title: string; children: ComponentChildren }) => (
+const Series = ({
+  hours,
+  now,
+  top,
+  title,
+  children,
+}: Axis & { top: number; title: string; children: ComponentChildren }) => (
   <>
     <h3 class="label">{title}</h3>
     <div class="scale">
       <span style={{ flexGrow: 1 }}>{top}</span>
       <span>0</span>
     </div>
-    <svg role="img" aria-label={`${title}: at most ${top}`} viewBox={`0 0 ${hours.length} ${top}`} preserveAspectRatio="none">
+    <svg
+      role="img"
+      aria-label={`${title}: at most ${top}`}
+      viewBox={`0 0 ${hours.length} ${top}`}
+      preserveAspectRatio="none"
+    >
       {children}
       <polyline class="now" points={`${now},0 ${now},${top}`} />
       {hours.map((hour, x) => (

@@ -117,8 +117,11 @@ test.runIf(needs('kubectl', 'kubernetes'))(
     const ref = (name: string) => ({ namespace: NAMESPACE, name })
     const value = async (name: string, key: string) => secretText(await client.get(SECRETS, ref(name)), key) ?? ''
     const edit = (stringData: object) => client.patch(SECRETS, ref('kobe-ca'), { type: 'merge', body: { stringData } })
+    const token = await soon('the token of the metrics exists', () =>
+      value('kobe-metrics', 'token').catch(() => false as const),
+    )
     const connect = (ca: string) =>
-      Promise.all(ports.map((port) => callApi({ host: '127.0.0.1', port, name, path: '/metrics', token: '', ca })))
+      Promise.all(ports.map((port) => callApi({ host: '127.0.0.1', port, name, path: '/metrics', token, ca })))
     const log = () => replicas.map((replica) => replica.output()).join('')
     const published = (ca: string) =>
       soon('every copy follows the Secret', async () => {

@@ -205,7 +205,7 @@ describe.runIf(needs('kubectl'))('a job that was written for kind', { timeout: 2
 
   test.each([
     [{ nodeLabels: { 'a b': 'c' } }, 'not a valid label'],
-    [{ failOnReferences: true }, 'without strict mode'],
+    [{ strict: false, failOnReferences: true }, 'without strict mode'],
   ])('is refused for %j', async (embedded, message) => {
     expect(await job(poolFile(embedded), [], 'true')).toMatchObject({
       code: 125,

@@ -72,7 +72,7 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
       kubectl patch deployment web -p '{"spec": {"replicas": 1, "template": {"spec": {"priorityClassName": "absent"}}}}'
       kubectl wait deployment/web --for=condition=ReplicaFailure --timeout=2m`,
     )
-    expect(await job('kobe with-lease --local -- sh -e refused.sh')).toEqual({
+    expect(await job('kobe with-lease --local --no-strict -- sh -e refused.sh')).toEqual({
       code: 0,
       output: expect.not.stringContaining('kobe:'),
     })

@@ -19,7 +19,12 @@ const step = fc.oneof(
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('lease' as const), user, file }) },
   {
     weight: 3,
-    arbitrary: fc.record({ kind: fc.constantFrom(...(['release', 'wait', 'replace-token'] as const)), user, file, n: fc.nat() }),
+    arbitrary: fc.record({
+      kind: fc.constantFrom(...(['release', 'wait', 'replace-token'] as const)),
+      user,
+      file,
+      n: fc.nat(),
+    }),
   },
   fc.record({ kind: fc.constantFrom('expire' as const, 'replace elsewhere' as const), n: fc.nat() }),
   fc.record({ kind: fc.constant('purge' as const), user, flag: fc.constantFrom('--yes', '--orphans-only') }),

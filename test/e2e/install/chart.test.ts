@@ -177,6 +177,17 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart on a real API server',
     expect(await outage()).toEqual([200, 200, 503])
   })
 
+  test('the ServiceMonitor sends the token of /metrics, unless that route is open', async () => {
+    const monitored = (...args: string[]) =>
+      render('--set=image.repository=kobe,crds.enabled=false,serviceMonitor.enabled=true', ...args)
+    const [closed, open] = [await monitored(), await monitored('--set=metrics.auth=false')]
+    const signs = (text: string) => ['- --metrics-auth', 'kobe-metrics'].map((sign) => text.includes(sign))
+    expect([signs(closed), signs(open)]).toEqual([
+      [true, true],
+      [false, false],
+    ])
+  })
+
   test('an Ingress gets a ServersTransport only where Traefik is installed', async () => {
     const values = '--set=image.repository=kobe,crds.enabled=false,ingress.enabled=true,publicUrl=https://example.com'
     expect(await render(values)).not.toContain('traefik')

@@ -133,7 +133,7 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     await tab.press('Fork')
     await tab.answer({ Name: 'copy' }, 'Fork')
     await row('copy').getByRole('button', { name: 'Kubeconfig' }).waitFor()
-    await tab.see(/fork of lease-/)
+    await tab.see(/fork of mine/)
     await row('copy').getByRole('button', { name: 'Release' }).click()
     await tab.answer({}, 'Release')
     await row('copy').waitFor({ state: 'detached' })

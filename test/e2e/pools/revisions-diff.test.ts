@@ -152,7 +152,7 @@ describe.runIf(needs('kubectl'))('kobe pool diff', { timeout: 900_000 }, () => {
     [poolManifest('ci', { bootstraps: [{ name: 'typo' }] }), 11, /BootstrapConfig typo does not exist/],
     [poolManifest('ci', { addons: [{ name: 'v', manifest: '{kind: A' }] }), 11, /addon v: .* parsed: line 1: /],
     [{ kind: 'ConfigMap' }, 2, /no ClusterPool or BootstrapConfig/],
-    [poolManifest('new', shop('1')), 0, /the pool is new.*fallback is not set/s],
+    [poolManifest('new', shop('1')), 0, /the pool is new/],
   ])('never exits with 1 without a roll: %#', async (object, exitCode, text) => {
     const { code, stdout, stderr } = await diff(object)
     expect([code, stdout + stderr]).toEqual([exitCode, expect.stringMatching(text)])

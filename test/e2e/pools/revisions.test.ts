@@ -78,7 +78,8 @@ describe.runIf(needs('kubectl'))("a pool's upgrade", { timeout: 600_000 }, () =>
 
   test('that has failed is named to waits and jobs, with the undo first, and refuses no lease', async () => {
     await world.roll('stuck', shop('1', POD))
-    await world.apply(poolManifest('stuck', { ...shop('stuck', POD), creatingTimeout: '15s' }))
+    const stuck = { ...shop('stuck', POD), creatingTimeout: '15s' }
+    await world.apply(poolManifest('stuck', stuck))
     const cause = /ImagePullBackOff.*fix: run `kobe pool undo stuck`/s
     expect(await Promise.all([world.wait('stuck'), world.kobe.cli('wait', 'pool', 'stuck')])).toMatchObject([
       failure(8, cause),
@@ -88,9 +89,12 @@ describe.runIf(needs('kubectl'))("a pool's upgrade", { timeout: 600_000 }, () =>
     expect(await attention()).toMatchObject([
       { severity: 'error', reason: 'UpgradeFailed', command: 'kobe pool undo stuck' },
     ])
-    const jobs = await Promise.all([1, 2, 3].map(() => world.job('stuck')))
+    const threeJobs = () => Promise.all([1, 2, 3].map(() => world.job('stuck')))
+    expect(versions(await threeJobs())).toEqual(['1'])
+    await world.apply(poolManifest('stuck', { ...stuck, upgradePolicy: { fallback: 'None' } }))
+    const jobs = await threeJobs()
     const warned = failure(0, /warning: revision 2 of pool stuck has failed.*Pod default.web has not started/)
-    expect(jobs.filter(({ stdout }) => stdout !== '1')).toMatchObject([warned, warned])
+    expect(jobs.find(({ stdout }) => stdout !== '1')).toMatchObject(warned)
     // The same fault in the next revision must not count as one that the pool has always had.
     expect(await world.kobe.cli('pool', 'restart', 'stuck', '--wait')).toMatchObject(failure(8, cause))
     expect(await pool('undo', 'stuck', '--wait')).toContain('Revision 1 of pool stuck has rolled out')

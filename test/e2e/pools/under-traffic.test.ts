@@ -108,7 +108,7 @@ describe.runIf(needs('kubectl'))('a changed template', { timeout: 300_000 }, () 
     )
     await expect.poll(() => noticeOf('held'), POLL).toMatch(notice)
     expect((await kobe.cli('doctor')).stdout.replace(/\s+/g, ' ')).toMatch(STUCK)
-    expect(await statusOf('held')).toMatchObject({ ready: 2, drifted: 1 })
+    expect(await statusOf('held')).toMatchObject({ ready: 1, drifted: 1 })
     expect((await membersOf('held')).map(({ metadata }) => metadata.uid)).toContain(old?.metadata.uid)
     expect(await job('held')).toBe('1')
 

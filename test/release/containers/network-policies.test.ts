@@ -288,14 +288,20 @@ describe.runIf(needs('docker'))('under docker', { timeout: 300_000 }, () => {
       for name in vault db shop; do kubectl expose pod $name --port 80 --target-port 8080; done
       kubectl wait pods --all --for condition=Ready --timeout 90s
       kubectl exec intruder -- sh -c '${callScript('vault')}'
-      kubectl exec shop -- sh -c '${callScript('shop')}'
+      kubectl exec shop -- sh -c '${callScript('shop.default')}'
       kubectl exec shop -- timeout 3 wget -qO- http://db`,
     )
-    const { stdout, stderr } = await world.attempt('kobe with-lease --local --containers --load shop:dev -- sh -e job.sh')
-    expect(stdout).toMatch(/^blocked\nblocked$/m)
+    const { stdout, stderr } = await world.attempt(
+      'kobe with-lease --local --containers --load shop:dev -- sh -e job.sh',
+    )
+    expect(stdout, stderr).toMatch(/^blocked\nblocked$/m)
     expect(stderr.match(/isolated: .*/g)?.slice(0, 2), stderr).toEqual([
-      expect.stringMatching(/pods default.shop: networkpolicies default.e-shop-db, .* last to default.db port 8080 and to default.shop port 8080$/),
-      expect.stringMatching(/pods default.vault: networkpolicies default.a-vault .* last from default.intruder to port 8080$/),
+      expect.stringMatching(
+        /pods default.shop: networkpolicies default.e-shop-db, .* last to default.db port 8080 and to default.shop port 8080$/,
+      ),
+      expect.stringMatching(
+        /pods default.vault: networkpolicies default.a-vault .* last from default.intruder to port 8080$/,
+      ),
     ])
   })
 

@@ -81,6 +81,9 @@ spec:
                   minimum: 1
                   maximum: 2147483647
                   type: integer
+                allowUnisolated:
+                  description: If true, a `vkobe` pool leases its clusters although the host does not enforce NetworkPolicies. Their pods can then reach every pod and node of the host.
+                  type: boolean
                 backend:
                   description: The backend that creates the pool's clusters, and its settings.
                   type: object
@@ -1501,7 +1504,7 @@ spec:
                   type: object
                   properties:
                     maxRecycling:
-                      description: Maximum number of outdated members that are replaced at once. With 0, none is replaced, but new members still use the new template.
+                      description: Maximum number of outdated members that are replaced at once. With 0, none is replaced, but new members still use the new template once it works.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1525,7 +1528,7 @@ spec:
                       enum:
                         - None
                         - LastWorking
-                      description: "With `LastWorking`, Kobe keeps refilling the pool from the last working template until a new template works. A template works once a member is Ready and its addons have started. Default: `None`."
+                      description: "With `LastWorking`, Kobe keeps refilling the pool from the last working template until a new template works. A template works once a member is Ready and its addons have started. With `None`, jobs may get members whose addons have not started. Default: `LastWorking`, but the pool then keeps to `maxSurge`, and one without a Ready member falls back only once the new template has failed."
                     keptTemplates:
                       description: "How many recent versions of the pool's template Kobe stores in Secrets, so that `kobe pool undo` can return to them. Even with 0, Kobe stores a template that the pool still needs. Default: 10."
                       format: int32
@@ -1967,6 +1970,23 @@ spec:
                     - specHash
                     - consecutiveFailures
                     - failures
+                isolation:
+                  description: What Kobe has seen of the host's NetworkPolicies. A `vkobe` pool leases only in the states `Enforced` and `Accepted`.
+                  type: object
+                  properties:
+                    state:
+                      type: string
+                      enum:
+                        - Enforced
+                        - NotEnforced
+                        - Unknown
+                        - Accepted
+                      description: Whether the host has blocked a connection that a member's policies forbid. `Accepted` means that `allowUnisolated` is set.
+                    message:
+                      description: The connection that Kobe has tried, unless it was blocked.
+                      type: string
+                  required:
+                    - state
                 revision:
                   description: Number of the current revision.
                   format: int32

@@ -1,8 +1,9 @@
 /** Defines the context that every step of a backend gets for a member that runs in pods of the host. */
-import type { IsolationStatus } from '../../../api/v1alpha1/pool-status.ts'
+
 import type { Secret } from '../../../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
 import type { ManifestEntry } from '../../../api/v1alpha1/cluster-instance.ts'
+import type { IsolationStatus } from '../../../api/v1alpha1/pool-status.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import { secretText } from '../../../kube/secret-data.ts'

@@ -22,10 +22,7 @@ export const envtestCommand = defineCommand({
     'by default. No running Kobe is needed.',
     '',
     'A server does not start with a flag that it cannot honour. kobe names the flag when the command has ended. It also fails',
-    'if no server was started at all.',
-    '',
-    'The command gets a KUBECONFIG that leads to no cluster. Only with USE_EXISTING_CLUSTER=true does it keep yours, and the',
-    'suite then runs against your current cluster.',
+    'if no server was started at all. Your KUBECONFIG is hidden from the command, unless USE_EXISTING_CLUSTER=true.',
   ].join('\n'),
   examples: [
     ['kobe envtest -- make test', "run an operator's suite"],
@@ -36,7 +33,10 @@ export const envtestCommand = defineCommand({
   options: [
     { flags: '--gc', description: 'collect garbage, and finish deleting namespaces' },
     { flags: '--workloads', description: 'implies --gc: simulate nodes, pods and their controllers' },
-    { flags: '--require-server', description: 'fail if no test started a server of Kobe (default, unless USE_EXISTING_CLUSTER is true)' },
+    {
+      flags: '--require-server',
+      description: 'fail if no test started a server of Kobe (default, unless USE_EXISTING_CLUSTER is true)',
+    },
     { flags: '--no-require-server', description: 'only warn if no test started a server' },
     {
       flags: '--ignore-flag <name>',
@@ -132,7 +132,8 @@ const NO_CLUSTER = {
 }
 
 /** The variables through which clients in a pod, Helm, Ansible and Terraform find a cluster without `KUBECONFIG`. */
-const LEADS_TO_CLUSTER = /^(KUBERNETES_(SERVICE_.*|MASTER)|HELM_KUBE.*|K8S_AUTH_.*|KUBE_(CONFIG_PATHS?|CTX.*|HOST|TOKEN))$/
+const LEADS_TO_CLUSTER =
+  /^(KUBERNETES_(SERVICE_.*|MASTER)|HELM_KUBE.*|K8S_AUTH_.*|KUBE_(CONFIG_PATHS?|CTX.*|HOST|TOKEN))$/
 
 /** Returns the variables that keep the command away from the caller's own cluster, unless the caller has asked for it. */
 function clusterAccess({ output }: CommandContext, folder: string): Variables {
@@ -153,6 +154,8 @@ const NOT_STARTED = {
   fix: 'check that the command runs the suite, and leave those settings unset; if it needs no server, pass --no-require-server',
 }
 
+const expectsServer = (needsServer: boolean): boolean => needsServer || !usesOwnCluster()
+
 /** Prints what Kobe's stand-ins for kube-apiserver and etcd reported during the tests, and returns the exit code of `kobe envtest`. */
 function conclude({ output, signal }: CommandContext, folder: string, exitCode: number, needsServer: boolean): number {
   const started = readReports(folder, 'started')
@@ -165,7 +168,8 @@ function conclude({ output, signal }: CommandContext, folder: string, exitCode: 
   const version = started[0]?.split(' ')[0]
   if (version)
     output.hint(`kobe: the tests used ${plural(started.length, 'API server')} with the API of Kubernetes ${version}`)
-  else if (refused.length + failed.length === 0 && !signal.aborted && (needsServer || !usesOwnCluster())) output.note(errorLines(NOT_STARTED))
+  else if (refused.length + failed.length === 0 && !signal.aborted && expectsServer(needsServer))
+    output.note(errorLines(NOT_STARTED))
   const isUnmet = refused.length > 0 || (needsServer && started.length === 0)
   return exitCode === 0 && isUnmet ? EXIT.withLease : exitCode
 }

@@ -93,7 +93,9 @@ async function seedPool({ options }: UpContext, served: RunningServices): Promis
   // The patch changes only the fields that the flags name, because the user may have edited the rest of the pool.
   // `--no-strict` removes its field, because writing `false` would roll a pool that was never strict.
   const spec = {
-    backend: { embedded: { ...chosenFields({ ...options, containers: undefined }), ...(strict === false && { strict: null }) } },
+    backend: {
+      embedded: { ...chosenFields({ ...options, containers: undefined }), ...(strict === false && { strict: null }) },
+    },
     ...(kubernetes && { cluster: { version: kubernetes } }),
   }
   const pool = await client.patch(
@@ -201,7 +203,8 @@ async function warmUp(served: RunningServices, { context, diskFull, options }: U
     await waitWhile("starting the demo's workloads", async () => !(await hasDemoStarted(client)), DEMO_POLL_MS)
   }
   const requested =
-    served.poolFile ?? (options.strict !== undefined || options.containers ? { name: firstPoolName(options) } : undefined)
+    served.poolFile ??
+    (options.strict !== undefined || options.containers ? { name: firstPoolName(options) } : undefined)
   await waitWarm(caches, signal, { atLeast: seedsPool ? 1 : 0, requested }, (latest) => {
     pools = latest
     if (pools.length === 0) return

@@ -60,7 +60,7 @@ export class ProviderLink {
   #obstacles: { readonly key: string; readonly read: CachedRead<readonly ProviderObstacle[]> } | undefined
   #hadApi = false
   #inventory: Inventory = { machines: [], groups: [] }
-  #listedAt = 0
+  #listedAt: number | undefined
 
   constructor(provider: Provider, calls: ProviderCalls) {
     this.provider = provider
@@ -112,7 +112,7 @@ export class ProviderLink {
 
   /** The machines of the provider's last answer, and the monotonic time of that answer. */
   get lastListed(): { readonly machines: readonly MachineFacts[]; readonly at: number } | undefined {
-    return this.#inventory && { machines: this.#inventory.machines, at: this.#listedAt }
+    return this.#listedAt === undefined ? undefined : { machines: this.#inventory.machines, at: this.#listedAt }
   }
 
   /** Invalidates the cached machine list. It is meant for a provider that knows when its machines change. */

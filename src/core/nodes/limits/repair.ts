@@ -37,7 +37,7 @@ export function isNamed({ observed }: RunFacts, { name, machine }: ClusterNode):
 }
 
 /** Returns the settings that the group had before an unfinished change, if this rollout returns it to them in place. */
-export function settingsReturnedTo(facts: RunFacts, group: string): Settings | undefined {
+function settingsReturnedTo(facts: RunFacts, group: string): Settings | undefined {
   const { profile, observed, wanted } = facts
   if (profile.fate !== 'Returns' || profile.recordsRestarts || profile.changesVersion) return undefined
   const {

@@ -4,8 +4,6 @@
  * matches. The plan of a refused rollout still lists its batches.
  */
 
-import { lacksNode } from '../availability/pod-health.ts'
-import { findWorkload } from '../availability/workloads.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -14,6 +12,8 @@ import type { Finding } from '../../drain/preview.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import { placePods } from '../../placement/place-pods.ts'
 import type { Note } from '../../plan.ts'
+import { lacksNode } from '../availability/pod-health.ts'
+import { findWorkload } from '../availability/workloads.ts'
 import { orderedGroups, type Work, workOf } from '../batches/pick-batch.ts'
 import { orderNotes } from '../batches/user-order.ts'
 import { refusal } from '../cluster/claim-cluster.ts'

@@ -7,7 +7,6 @@
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { type FormerSettings, MAX_LISTED } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { settingsReturnedTo } from '../limits/repair.ts'
 import type { MachineFacts, Settings } from '../provider-facts.ts'
 import { sameSet, settingsDrift } from '../state/out-of-date.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -69,9 +68,11 @@ function formerOfGroup(facts: RunFacts, group: string, settings: Settings): Form
   const { failedNodes = [] } = facts.observed.cluster.status ?? {}
   const unchanged = lacking(facts, group, unrecorded).filter(({ name }) => !failedNodes.includes(name))
   const seen = unchanged.length === 0 ? {} : formerOf(unchanged, unrecorded)
-  const isLeft = (field: string): boolean =>
-    lacking(facts, group, only(recorded, (one) => one === field)).length > 0 ||
-    (!facts.profile.recordsRestarts && settingsDrift(recorded, only(wanted, (one) => one === field)).length > 0)
+  const isLeft = (field: string): boolean => {
+    const [back, forth] = [only(recorded, (one) => one === field), only(wanted, (one) => one === field)]
+    const isStoredOtherwise = !facts.profile.recordsRestarts && settingsDrift(recorded, forth).length > 0
+    return isStoredOtherwise || lacking(facts, group, back).length > 0
+  }
   const former = seen && { ...seen, ...only(recorded, isLeft) }
   return former && Object.keys(former).length > 0 ? former : undefined
 }
@@ -102,7 +103,12 @@ export function formerSettingsToStore(facts: RunFacts): FormerSettings[] | undef
 /** Returns the `status.formerSettings` to keep when an operation ends. A success clears what it has shown to work. */
 export function formerSettingsAfter(facts: RunFacts, { phase }: Outcome): FormerSettings[] | undefined {
   const stored = facts.observed.cluster.status?.formerSettings
-  return phase === 'Succeeded' ? bounded((stored ?? []).flatMap((one) => stillOpen(facts, one)), MAX_LISTED) : stored
+  return phase === 'Succeeded'
+    ? bounded(
+        (stored ?? []).flatMap((one) => stillOpen(facts, one)),
+        MAX_LISTED,
+      )
+    : stored
 }
 
 /**

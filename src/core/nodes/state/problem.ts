@@ -32,7 +32,7 @@ export interface TimedProblem extends Problem {
 }
 
 /** Returns a problem that says what could not be read and why, or undefined if both the nodes and the machines are known. */
-export function missingData(facts: ClusterFacts): Problem | undefined {
+export function missingData(facts: Omit<ClusterFacts, 'etcd' | 'serving' | 'health'>): Problem | undefined {
   if (facts.providerMissing !== undefined) return { reason: NodeReason.Unsupported, message: facts.providerMissing }
   const failed = (what: string, why?: string): string => `the ${what} could not be read${why ? `: ${why}` : ''}`
   const parts = [

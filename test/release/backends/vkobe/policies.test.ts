@@ -1,9 +1,9 @@
 /** vkobe on a host that enforces NetworkPolicies. Every connection stays within the test cluster. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { Annotation, Label } from '../../../../src/api/v1alpha1/labels.ts'
 import { GIVEN_CLUSTER } from '../../../../scripts/cluster/clusters.ts'
-import { enforcePolicies } from '../../../support/harness/policy-engine.ts'
+import { Annotation, Label } from '../../../../src/api/v1alpha1/labels.ts'
 import { workerNodes } from '../../../support/harness/given-cluster.ts'
+import { enforcePolicies } from '../../../support/harness/policy-engine.ts'
 import {
   createGuestNamespace,
   type GuestNamespace,

@@ -1,6 +1,5 @@
 /** Enforces NetworkPolicies: it follows the policies, namespaces and pods, and keeps each node's iptables rules up to date. */
 
-import { flowsIn, withFlowTables } from '../../../../core/network-policy/flow-tables.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { NAMESPACES } from '../../../../api/builtin/core.ts'
 import { NETWORK_POLICIES, type NetworkPolicy } from '../../../../api/builtin/networking.ts'
@@ -9,6 +8,7 @@ import type { IsolatedPod } from '../../../../api/node-api.ts'
 import type { KubeObject } from '../../../../api/resource.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { createKeyedQueue } from '../../../../base/keyed-queue.ts'
+import { flowsIn, withFlowTables } from '../../../../core/network-policy/flow-tables.ts'
 import { type IsolationLog, withDrops, withFlows, withPolicies } from '../../../../core/network-policy/isolation-log.ts'
 import {
   type ClusterNetwork,

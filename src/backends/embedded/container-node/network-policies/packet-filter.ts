@@ -1,8 +1,8 @@
 /** Reads and writes the iptables rules of a node, and proves that the kernel obeys such rules. */
 
-import { FLOW_TABLES, flowsIn, withFlowTables } from '../../../../core/network-policy/flow-tables.ts'
 import { execFile } from 'node:child_process'
 import type { NetworkPolicy } from '../../../../api/builtin/networking.ts'
+import { FLOW_TABLES, flowsIn, withFlowTables } from '../../../../core/network-policy/flow-tables.ts'
 import { planFilter, renderRestore } from '../../../../core/network-policy/plan-filter.ts'
 import type { PodEndpoint } from '../../../../core/network-policy/policies.ts'
 import type { Machine } from '../cluster.ts'
