@@ -63,10 +63,7 @@ spec:
             {{- else if ne .Values.tls.source "kobe" }}
             - {{ print "--tls-secret=" (include "kobe.tlsSecret" .) | quote }}
             {{- end }}
-            {{- /* `helm upgrade --reuse-values` leaves out values that the previous chart lacked. */}}
-            {{- if (.Values.metrics).auth }}
-            - --metrics-auth
-            {{- end }}
+            - {{ include "kobe.metricsAreOpen" . | empty | ternary "--metrics-auth" "--no-metrics-auth" }}
             {{- with include "kobe.clientNamespaces" . }}
             - --client-namespaces={{ . }}
             {{- end }}
@@ -80,6 +77,10 @@ spec:
             {{- if (.Values.vkobe).enabled }}
             - name: KOBE_SYNC_IMAGE
               value: {{ .Values.vkobe.syncImage | default (include "kobe.image" .) | quote }}
+            {{- if .Values.vkobe.allowUnisolated }}
+            - name: KOBE_ALLOW_UNISOLATED
+              value: "true"
+            {{- end }}
             {{- with get (default dict .Values.nodeSelector) "kubernetes.io/arch" }}
             - name: KOBE_SYNC_ARCH
               value: {{ quote . }}

@@ -23,7 +23,12 @@ export const POOL_CHOICE_OPTIONS = [
     description: 'use this embedded ClusterPool, with its addons and nodes, instead of the default pool',
     complete: 'file',
   },
-  { flags: '--strict', description: 'keep a simulated pod waiting if Kubernetes would not start it' },
+  {
+    flags: '--strict',
+    description:
+      'keep a simulated pod waiting if Kubernetes would not start it (default, unless the pool says otherwise)',
+  },
+  { flags: '--no-strict', description: 'start such a pod, and only warn of it' },
   {
     flags: '--containers',
     description: 'experimental: really run pods, under Docker or Podman; a lease gives root access to this machine',
@@ -100,6 +105,16 @@ function policyChoice({ options }: CommandInput, hasRealPods: boolean): Pick<Poo
   )
 }
 
+function strictChoice({ options }: CommandInput, hasRealPods: boolean): Pick<PoolChoice, 'strict'> {
+  if (options.strict === false && options.failOnReferences)
+    throw usageError(
+      '--no-strict and --fail-on-references cannot be used together',
+      'leave out --no-strict, because only a strict cluster checks references',
+    )
+  const strict = options.failOnReferences || options.strict
+  return strict === undefined || hasRealPods ? {} : { strict }
+}
+
 export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolChoice {
   const file = stringOption(input, 'poolFile')
   const upstream = upstreamChoice(input)
@@ -110,7 +125,10 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
     declaredOnly: input.options.declaredOnly === true || undefined,
     failOnReferences: input.options.failOnReferences === true || undefined,
   })
-  const simulated = firstGiven(input, ['strict', 'fromFile', ...(Object.keys(checks) as OptionName[])])
+  const strict = strictChoice(input, real !== undefined)
+  const simulated = input.options.strict
+    ? 'strict'
+    : firstGiven(input, ['fromFile', ...(Object.keys(checks) as OptionName[])])
   if (real && simulated !== undefined)
     throw usageError(
       `${flagOf(real)} and ${flagOf(simulated)} cannot be used together`,
@@ -121,7 +139,7 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
     ...(real && { containers: true }),
     ...policyChoice(input, real !== undefined),
     ...(file !== undefined && { poolFile: resolve(cwd, file) }),
-    ...((input.options.strict === true || checks.failOnReferences) && { strict: true }),
+    ...strict,
     ...(Object.keys(checks).length > 0 && { checks }),
   }
 }
@@ -129,8 +147,11 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
 export function refusePoolChoice(choice: PoolChoice): void {
   const [name] = Object.keys(choice.checks ?? choice)
   if (name === undefined) return
-  const mode = { containers: 'workloads: containers', kubernetes: 'controlPlane: upstream' }[name] ?? 'strict: true'
+  const mode =
+    { containers: 'workloads: containers', kubernetes: 'controlPlane: upstream' }[name] ??
+    `strict: ${choice.strict ?? true}`
   const setting = choice.checks ? name : mode
   const fix = `add --local; on a server, the pool's own spec decides, such as \`backend.embedded.${setting}\``
-  throw usageError(`${flagOf(name)} needs --local`, fix)
+  const flag = name === 'strict' && !choice.strict ? '--no-strict' : flagOf(name)
+  throw usageError(`${flag} needs --local`, fix)
 }

@@ -105,7 +105,10 @@ export interface CheckChoice {
 export interface PoolChoice {
   /** The path of a ClusterPool's manifest. */
   readonly poolFile?: string | undefined
+  /** True with `--strict`, and false with `--no-strict`. Both override a stored pool and a pool file. */
   readonly strict?: boolean | undefined
+  /** Whether a pool file that does not set `strict` gets it. That is for the Kobe of one job, where no stored pool could roll. */
+  readonly strictByDefault?: true | undefined
   readonly containers?: true | undefined
   /** The exact Kubernetes version of `--kubernetes`. Setting it implies `containers`. */
   readonly kubernetes?: string | undefined
@@ -138,15 +141,9 @@ interface FirstPoolOptions extends PoolChoice {
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
 
-/**
- * Creates the default pool of `kobe up`, unless it exists. It gets the upgrade fallback `LastWorking`, so that a broken
- * edit does not leave jobs without clusters. `firstPool` itself sets no fallback, because nobody edits the temporary
- * pool of `--local`.
- */
+/** Creates the default pool of `kobe up`, unless it exists. */
 export async function ensureFirstPool(client: KubeClient, options: FirstPoolOptions): Promise<void> {
-  const pool = firstPool(options)
-  const spec = { ...pool.spec, upgradePolicy: { fallback: 'LastWorking' } } as const
-  await createIfMissing(client, CLUSTER_POOLS, withClusterPoolDefaults({ ...pool, spec }))
+  await createIfMissing(client, CLUSTER_POOLS, firstPool(options))
 }
 
 export function firstPool({ namespace, storage, version, sizing, ...choice }: FirstPoolOptions): Draft<ClusterPool> {
@@ -160,7 +157,7 @@ export function firstPool({ namespace, storage, version, sizing, ...choice }: Fi
           isolation: 'process',
           storage,
           ...choice.checks,
-          ...chosenFields(choice),
+          ...chosenFields({ ...choice, strict: choice.strict ?? !choice.containers }),
         },
       },
       cluster: { version: choice.kubernetes ?? version },

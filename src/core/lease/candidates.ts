@@ -12,6 +12,7 @@ import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { memoize } from '../../base/memoize.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 import { awaitsAddons } from '../pool/addon-workloads.ts'
+import { awaitsIsolation } from '../pool/isolation.ts'
 import { bucketOf } from '../pool/member.ts'
 import { whyWithdrawn } from '../pool/revisions/history.ts'
 import { pausedHash, whyOutdated, whyTemplateUnknown } from './current-template.ts'
@@ -61,11 +62,12 @@ const compareText = (left: string, right: string): number => (left === right ? 0
 
 /**
  * Returns the instance as a candidate for leases. It returns undefined if the instance is not free, lacks a field that
- * a binding records, or belongs to a revision that was undone or is waiting during a pause.
+ * a binding records, belongs to a revision that was undone or is waiting during a pause, or may not be isolated.
  */
 export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candidate | undefined {
   const { metadata, status } = instance
   if (!isFree(instance) || !isBindable(pool, instance) || whyWithdrawn(pool.status, status)) return undefined
+  if (awaitsIsolation(pool, instance)) return undefined
   return {
     instance,
     uid: metadata.uid,
@@ -153,5 +155,6 @@ export const candidateInputs = memoize((pool: ClusterPool): string => {
     pausedHash(pool),
     whyTemplateUnknown(pool),
     withdrawn,
+    pool.status?.isolation?.state,
   ].join()
 })

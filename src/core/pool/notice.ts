@@ -14,9 +14,10 @@ import { addonNotStarted, addonsStarting } from './addon-notice.ts'
 import type { PartialPlan, PoolFacts } from './facts.ts'
 import { failingFallback, withFallbackState } from './fallback-notice.ts'
 import { ignoredSettings } from './ignored-settings.ts'
+import { stalledByHost, unisolatedPool } from './isolation.ts'
 import { limitingSetting } from './limiting-setting.ts'
 import { isOfCurrentRevision, type Member } from './member.ts'
-import { ceilingField } from './resolve-options.ts'
+import { ceilingField, noPlace } from './resolve-options.ts'
 import { failedRevision, pausedPool, pinnedPool, stalledByPin, untestedGates, withUndo } from './revisions/notices.ts'
 import { inBackoff } from './rules/backoff.ts'
 import { isStaying } from './snapshots/gather.ts'
@@ -32,6 +33,7 @@ const CAUSES: readonly CauseFinder[] = [
   outdatedCrd,
   deleting,
   cannotCreate,
+  unisolatedPool,
   backendProblem,
   creationFailures,
   addonNotStarted,
@@ -74,6 +76,7 @@ export function stalledCause(facts: PoolFacts): Note | undefined {
     outdatedCrd(facts) ??
     unsupported(facts) ??
     bootstrap ??
+    stalledByHost(facts) ??
     failedRevision(facts) ??
     impossibleUpgrade(facts) ??
     stalledByRemovals(facts) ??
@@ -270,6 +273,7 @@ function overCeiling({ by: { leased, ready }, options, observed }: PoolFacts): N
 function atCeiling(facts: PoolFacts): Note | undefined {
   const { by, options, observed, queueDepth } = facts
   const remedy = `release a lease or raise ${ceilingField(observed.pool.spec)}`
+  if (options.ceiling === 0) return queueDepth > 0 ? info(Reason.AtCeiling, noPlace(observed.pool.spec)) : undefined
   if (by.leased.length >= options.ceiling && by.leased.length + queueDepth > 0)
     return info(
       Reason.AllLeased,

@@ -7,6 +7,7 @@ import { poolConditions } from './conditions.ts'
 import { highestIndex, type PartialPlan, type PoolFacts } from './facts.ts'
 import { failureStatus } from './failures.ts'
 import { overriddenSize } from './ignored-settings.ts'
+import { isolationOf } from './isolation.ts'
 import { placesOf } from './member.ts'
 import { poolPhase } from './phase.ts'
 import { countQueueTimeouts } from './queue-timeouts.ts'
@@ -47,6 +48,7 @@ export function poolStatus(facts: PoolFacts, planned: PartialPlan, notice: Note 
     ...indexes(facts, planned),
     ...failureStatus(facts.failures),
     ...proofStatus(facts),
+    isolation: isolationOf(observed),
     ...recordHistory(facts, outcomeOf(facts, upgrade)),
     trial: trialStatus(facts.trial),
     queueTimeouts: countQueueTimeouts(observed, facts.now),

@@ -5,7 +5,13 @@ import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { ForcedPodsSchema } from '../../api/v1alpha1/availability-status.ts'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
-import { GapsSchema, HoldSchema, NodeCauseSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
+import {
+  formerSettingsList,
+  GapsSchema,
+  HoldSchema,
+  NodeCauseSchema,
+  ResultSchema,
+} from '../../api/v1alpha1/operation-result.ts'
 import { OrderBySchema } from '../../api/v1alpha1/rollout-fields.ts'
 import {
   AllowLastWorker,
@@ -91,6 +97,13 @@ export const OperationView = object(
     reason: optional(text('Stable reason code for its current state.')),
     message: optional(text('Human-readable status.')),
     remedy: optional(text('What to do about a failure or a freeze, as a sentence with commands in backticks.')),
+    recovery: optional(
+      object("How you can go on from it. It is set only for the cluster's last operation, and for a frozen rotation.", {
+        resume: optional(flag('A rollout with the same request continues it, as `kobe node rollout --resume` does.')),
+        goBack: formerSettingsList('The last settings that worked. A rollout or rotation to them takes it back.'),
+        cutShort: optional(flag('It was cancelled before every node had its change.')),
+      }),
+    ),
     hold: optional(HoldSchema),
     gaps: optional(Type.Omit(GapsSchema, ['forecast'])),
     forcedPods: optional(ForcedPodsSchema),

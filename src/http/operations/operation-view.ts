@@ -1,5 +1,5 @@
 /** Converts a NodeOperation to the form in which the HTTP API returns it. */
-import { remedyText } from '../../api/remedy.ts'
+import { afterCancellation, remedyText } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -11,6 +11,7 @@ import { isUnfinished } from '../../core/nodes/run/operation-status.ts'
 import { hasEnded, isRefused, reasonOf, remedySubjectOf } from '../../core/nodes/state/operation.ts'
 import type { OperationView } from './operation-schema.ts'
 import { presentStatus } from './present-outcome.ts'
+import { recoveryOf } from './recovery.ts'
 
 /**
  * Returns the API's view of an operation. `now` is in epoch milliseconds. Without `cluster`, the remedy assumes that no
@@ -20,6 +21,7 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
   const { metadata, spec } = operation
   const status = presentStatus(operation, cluster)
   const ended = hasEnded(operation)
+  const recovery = recoveryOf(operation, cluster)
   return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
@@ -32,7 +34,8 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
     state: status.state,
     reason: reasonOf(operation),
     message: status.message,
-    remedy: remedyView(operation, cluster),
+    remedy: remedyView(operation, cluster, recovery),
+    recovery,
     hold: status.hold,
     gaps: status.gaps && withoutForecast(status.gaps),
     forcedPods: status.forcedPods,
@@ -74,11 +77,17 @@ export function nodesOf(operation: NodeOperation): readonly OperationNode[] {
 }
 
 /**
- * Returns advice on what to do about a failed or frozen operation. If a later operation has started, it points to the
+ * Returns advice on what to do about a failed, frozen or cancelled operation. If a later operation has started, it points to the
  * cluster's status instead, because `--resume` would continue that later operation.
  */
-function remedyView(operation: NodeOperation, cluster: ManagedCluster | undefined): string | undefined {
-  const remedy = remedyText(remedySubjectOf(operation))
+function remedyView(
+  operation: NodeOperation,
+  cluster: ManagedCluster | undefined,
+  { goBack, cutShort }: OperationView['recovery'] = {},
+): string | undefined {
+  const stored = remedySubjectOf(operation)
+  const subject = goBack && stored.result ? { ...stored, result: { ...stored.result, formerSettings: goBack } } : stored
+  const remedy = cutShort ? afterCancellation(subject) : remedyText(subject)
   const later = remedy === undefined || isRefused(operation) ? undefined : laterOperation(operation, cluster)
   if (later === undefined) return remedy
   return `see \`kobe node status ${operation.spec.clusterRef.name}\`, because ${later} has started since`
