@@ -130,6 +130,17 @@ describe('what is replaced', () => {
     expect(pass([], { over: { operation, machinesKnown: false } }).status.counts?.total).toBe(3)
   })
 
+  test.for([
+    ['waits', []],
+    ['is being removed', [{ name: 'w4', machineId: 'm-w4', surplus: true }]],
+  ] as const)('a failed replacement that %s counts as one node with its predecessor', ([, batch]) => {
+    const failed = old('w4', {}, { node: { ready: false } })
+    const observed = rotating([...workers, failed], batch.length > 0 ? { batch } : {})
+    const replacements = [{ name: 'w4', replaces: 'w1', group: 'worker', settings: {} }]
+    const cluster = { ...observed.cluster, status: { ...observed.cluster.status, replacements } }
+    expect(planNodeOperation({ ...observed, cluster }, T0).status.counts?.total).toBe(3)
+  })
+
   test('the only worker is replaced with surge, and left out without', () => {
     expect([order([old('w1')]), order([old('w1')], { maxSurge: 0 })]).toEqual(['w1', ''])
   })

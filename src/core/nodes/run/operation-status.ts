@@ -150,6 +150,17 @@ function countUnreplaced({ observed, profile, lock, entries }: RunFacts): number
   return new Set([...failed.map(({ name }) => name), ...retried.map(({ replaces }) => replaces)]).size
 }
 
+/** A replacement and its predecessor count as one node, if the predecessor is among these nodes or in the batch. */
+function countOnce({ observed, byName, entries }: RunFacts, nodes: readonly { name: string }[]): number {
+  const names = new Set(nodes.map(({ name }) => name))
+  return nodes.filter(({ name }) => {
+    const member = byName.get(name)
+    const replaces = member && replacementRecordOf(observed, member)?.replaces
+    // A cloud may give a replacement the name of its predecessor.
+    return replaces === undefined || replaces === name || !(names.has(replaces) || entries.has(replaces))
+  }).length
+}
+
 function countsOf(facts: RunFacts): OperationCounts {
   if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
   const work = workOf(facts)
@@ -165,19 +176,16 @@ function countsOf(facts: RunFacts): OperationCounts {
   const inFlight = open.filter((entry) => !isStaying(entry)).length
   const failed = failures.length + blamed.length + fallen
   const waiting = queuedNodes(work).filter(
-    (member) =>
-      (!facts.entries.has(member.name) || lenderOf(facts.batch) === member.name) &&
-      !facts.lock.suspicion?.nodes.includes(member.name) &&
-      // A replacement and its predecessor in the batch count as one node.
-      !facts.entries.has(replacementRecordOf(facts.observed, member)?.replaces ?? ''),
-  ).length
+    ({ name }) =>
+      (!facts.entries.has(name) || lenderOf(facts.batch) === name) && !facts.lock.suspicion?.nodes.includes(name),
+  )
   // Blamed nodes that were counted as done are subtracted again. In a command-line run that applies to all of them,
   // because its count includes the nodes from before a resume.
   const done =
     Math.max(0, (facts.lock.done ?? 0) - countUnreplaced(facts)) -
     fallen -
     blamed.filter((name) => facts.profile.countsEarlierParts || facts.lock.changed?.includes(name)).length
-  const outOfDate = waiting + open.length
+  const outOfDate = countOnce(facts, [...waiting, ...open])
   return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,
     done,
