@@ -11,6 +11,7 @@ test('an empty environment gives the documented defaults', () => {
     isCi: false,
     namespace: 'kobe-system',
     logLevel: 'info',
+    handsOver: false,
     stateDir: '.kobe',
     inCluster: false,
   })

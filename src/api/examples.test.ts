@@ -12,7 +12,7 @@ const objects = readdirSync(FOLDER)
   .flatMap((file) =>
     parseAllDocuments(readFileSync(join(FOLDER, file), 'utf8')).map((document) => [file, document.toJS()] as const),
   )
-  .filter(([, object]) => !['v1', 'batch/v1'].includes(object.apiVersion))
+  .filter(([, object]) => !['v1', 'batch/v1', 'scheduling.k8s.io/v1'].includes(object.apiVersion))
 
 describe('examples', () => {
   it.each(objects)('%s is valid and holds no unknown field', (_file, object) => {
