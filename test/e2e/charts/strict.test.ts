@@ -54,6 +54,19 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
     await follow(blocks.slice(cleanUp))
   })
 
+  test('an option of kobe up does not end an undo', async () => {
+    const kubectl = 'kubectl --kubeconfig "$KOBE_STATE_DIR/host.kubeconfig" -n kobe-system'
+    const { output } = await job(`export KOBE_STATE_DIR=undone
+      trap 'kobe down' EXIT
+      kobe up --detach
+      ${kubectl} patch clusterpool ci-small --type merge -p '{"spec": {"addons": [{"name": "typo", "manifest": "{apiVersion: v1, kind: ConfigMap, metadata: {name: Bad_Name}}"}]}}'
+      kobe pool status ci-small --wait || kobe pool undo ci-small
+      kobe down
+      kobe up --detach --no-strict || echo refused
+      kobe up --detach --strict && kobe pool status ci-small`)
+    expect(output).toMatch(/would bring back the template of pool ci-small.*^refused$.*uses revision 1 until/ms)
+  })
+
   test('a local chart is in every member of a pool', () => follow(blocksOf('docs/guides/charts.md')))
 
   test('a command that succeeds fails if its last write makes a pod that cannot start', async () => {

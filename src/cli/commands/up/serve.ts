@@ -2,6 +2,8 @@
 
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
+import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
 import type { HostHandle } from '../../../backends/embedded/host-process.ts'
 import { writePrivate } from '../../../client/save-file.ts'
@@ -26,6 +28,7 @@ import {
 import { type UpSettings, writeSettings } from '../../local-kobe/settings.ts'
 import { comparableOptions, EMBEDDED_VERSION, servingFlags, type UpContext } from '../../local-kobe/up-options.ts'
 import { type PoolSummary, waitWarm } from '../../local-kobe/wait-warm.ts'
+import { EXIT, UserError } from '../../user-error.ts'
 import type { Storage } from './host.ts'
 import { recordLeases, recordNodeWork, untilStopped } from './stopping.ts'
 
@@ -77,6 +80,17 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
   await recordLeases(up).catch((err: unknown) => up.log.warn({ err }, 'the bound leases cannot be recorded'))
 }
 
+/** Any edit ends an undo, so an option that changes one field would also bring back the template that was undone. */
+function refuseToEndUndo(stored: ClusterPool, patched: ClusterPool): void {
+  if (isDeepStrictEqual(stored.spec, patched.spec)) return
+  const { name } = stored.metadata
+  throw new UserError(`the options would bring back the template of pool ${name} that was undone`, {
+    why: "they edit the pool's template, and that ends `kobe pool undo`",
+    fix: `start Kobe without --strict, --no-strict, --kubernetes and the options for checks, and correct the template of ${name} first`,
+    exitCode: EXIT.refused,
+  })
+}
+
 /** Applies the user's pool file, or creates the default pool if one is needed. Returns true if there is a pool to wait for. */
 async function seedPool({ options }: UpContext, served: RunningServices): Promise<boolean> {
   const { namespace, strict, containers, kubernetes, firstPool } = options
@@ -98,11 +112,12 @@ async function seedPool({ options }: UpContext, served: RunningServices): Promis
     },
     ...(kubernetes && { cluster: { version: kubernetes } }),
   }
-  const pool = await client.patch(
-    CLUSTER_POOLS,
-    { name: firstPoolName(options), namespace },
-    { type: 'merge', body: { spec } },
-  )
+  const key = { name: firstPoolName(options), namespace }
+  const patch = { type: 'merge', body: { spec } } as const
+  const stored = await client.get(CLUSTER_POOLS, key)
+  if (stored.status?.pin !== undefined)
+    refuseToEndUndo(stored, await client.patch(CLUSTER_POOLS, key, patch, { dryRun: true }))
+  const pool = await client.patch(CLUSTER_POOLS, key, patch)
   // The patched pool is written to the cache right away, because the warm-up waits only for the pools as the cache shows them.
   pools.record(pool)
   return true
