@@ -43,7 +43,7 @@ replica that stops leading drops its gauges of pools and clusters, and keeps its
 | \`disk\` | \`state\` |
 | \`route\` | the pattern of a route, never the requested path |
 
-No label holds the name of a node, lease, pod or person. Deleting a pool or cluster removes its series.
+No label holds the name of a node, lease or person, and only \`kobe_pool_addon_not_started\` names a pod. Deleting a pool or cluster removes its series.
 
 Every replica also serves the standard \`process_\` and \`nodejs_\` series, such as \`process_resident_memory_bytes\`,
 \`nodejs_heap_size_used_bytes\` and \`nodejs_eventloop_lag_max_seconds\`. The last includes its sampling interval of 0.1 s.`

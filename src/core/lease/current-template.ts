@@ -4,7 +4,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Revision } from '../../api/v1alpha1/pool-revisions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { describeWorkload } from '../pool/addon-workloads.ts'
+import { describeAddon } from '../pool/addon-workloads.ts'
 import { describePause, hasUnobservedChange, revisionOfMember, undoAdvice } from '../pool/revisions/history.ts'
 
 /**
@@ -29,7 +29,8 @@ export function whyOutdated(pool: ClusterPool, specHash: string | undefined): st
   if (isOfEarlierTemplate(pool, specHash)) {
     if (specHash !== undefined && specHash === pausedHash(pool))
       return `pool ${name} is paused at revision ${pool.status?.pause?.revision}`
-    const failure = pool.status?.trial?.failure ?? pool.status?.lastFailureReason
+    const { trial, lastFailureReason } = pool.status ?? {}
+    const failure = trial?.failure ?? lastFailureReason ?? (trial?.workload && describeAddon(trial.workload))
     return `it was built from an earlier template of pool ${name}${failure ? `, whose current one fails: ${failure}` : ''}`
   }
   const unknown = whyTemplateUnknown(pool)
@@ -60,7 +61,7 @@ export function unstartedAddon(
   const state = unprovenState(pool, revision)
   if (first === undefined || state === undefined) return undefined
   const undo = isCurrent && pool.trial?.undoTo ? `; ${undoAdvice(metadata.name, pool.trial.undoTo, pool)}` : ''
-  return `revision ${revision.number} of pool ${metadata.name} ${state}, and this cluster has it: addon ${first.addon}: ${describeWorkload(first)}${undo}`
+  return `revision ${revision.number} of pool ${metadata.name} ${state}, and this cluster has it: ${describeAddon(first)}${undo}`
 }
 
 /** Describes a revision that has not been shown to work, or returns undefined if no warning is due. */

@@ -154,6 +154,9 @@ const NOT_STARTED = {
   fix: 'check that the command runs the suite, and leave those settings unset; if it needs no server, pass --no-require-server',
 }
 
+const notStarted = (needsServer: boolean) =>
+  needsServer ? errorLines(NOT_STARTED) : `kobe: warning: ${NOT_STARTED.message}`
+
 const expectsServer = (needsServer: boolean): boolean => needsServer || !usesOwnCluster()
 
 /** Prints what Kobe's stand-ins for kube-apiserver and etcd reported during the tests, and returns the exit code of `kobe envtest`. */
@@ -169,7 +172,7 @@ function conclude({ output, signal }: CommandContext, folder: string, exitCode: 
   if (version)
     output.hint(`kobe: the tests used ${plural(started.length, 'API server')} with the API of Kubernetes ${version}`)
   else if (refused.length + failed.length === 0 && !signal.aborted && expectsServer(needsServer))
-    output.note(errorLines(NOT_STARTED))
+    output.note(notStarted(needsServer))
   const isUnmet = refused.length > 0 || (needsServer && started.length === 0)
   return exitCode === 0 && isUnmet ? EXIT.withLease : exitCode
 }

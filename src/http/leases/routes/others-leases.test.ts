@@ -126,6 +126,16 @@ test.each([
     { currentSpecHash: 'f'.repeat(16), lastFailureReason: 'a typo' },
     /earlier template of pool b, whose current one fails: a typo/,
   ],
+  [
+    {
+      currentSpecHash: 'f'.repeat(16),
+      trial: {
+        specHash: 'f'.repeat(16),
+        workload: { addon: 'db', workload: 'Deployment db/db', message: 'no Secret' },
+      },
+    },
+    /whose current one fails: addon db: Deployment db\/db has not started: no Secret/,
+  ],
   [{ conditions: [UNREADABLE] }, /current template of pool b is not known: the chart is too large/],
 ])('with the pool status %j, the holder is told whether the cluster is outdated', async (status, told) => {
   await world.pool('b', { status })
