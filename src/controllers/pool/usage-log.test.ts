@@ -54,7 +54,7 @@ function lease(boundAt: number, endedAt?: number): ClusterLease {
 }
 
 test.each([
-  ['its members stop too', true, { held: 10, idle: 15, lastDay: 5 }],
+  ['its members stop too', true, { held: 60, idle: 15, lastDay: 5 }],
   ['its members keep running', false, { held: 60, idle: 60 * 60 + 15, lastDay: 24 * 60 }],
 ])('Kobe is stopped for 60 hours during a lease of one hour, and %s', async (_how, stopsMembers, expected) => {
   const clock = new FakeClock(T0)

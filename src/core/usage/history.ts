@@ -74,7 +74,8 @@ class Ledger {
     const oldest = (this.#today - MAX_DAYS + 1) * 24
     for (let hour = Math.max(Math.floor(start / HOUR_SECONDS), oldest); hour * HOUR_SECONDS < end; hour++) {
       const within = [Math.max(start, hour * HOUR_SECONDS), Math.min(end, (hour + 1) * HOUR_SECONDS)] as const
-      const seconds = Math.sign(to - from) * usableSeconds(...within, this.#stops)
+      // A lease is held during a stop too, as the audit log and the metrics count it.
+      const seconds = Math.sign(to - from) * usableSeconds(...within, team === undefined ? this.#stops : [])
       if (seconds === 0) continue
       const { held, idleSeconds } = this.#tally(Math.floor(hour / 24))
       if (team === undefined) idleSeconds[hour % 24] = (idleSeconds[hour % 24] ?? 0) + seconds
