@@ -61,6 +61,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
 /** Those of them that the gate runs only if a change calls for them. */
 export const RUN_WHEN_CALLED_FOR: readonly string[] = [
   'borrowed-pod',
+  'endings',
   'kept-scenarios',
   'left-out',
   'safeguards',

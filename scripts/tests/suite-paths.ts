@@ -65,7 +65,7 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
   ],
   'proofs/explore/waves': ['src/{runs,core/maintain}/rounds/**', 'test/explore/waves/**'],
   'integration/nodes/safeguards-wide': ['src/core/nodes/*/{window,slide-window,together}.ts'],
-  'integration/nodes/{borrowed-pod,kept-scenarios,left-out,safeguards}': [
+  'integration/nodes/{borrowed-pod,endings,kept-scenarios,left-out,safeguards}': [
     NODE_DECISIONS,
     RUNS,
     TABLES,
