@@ -26,7 +26,7 @@ spec:
       operations: [Upgrade]
       groups: [control]
       # The image of your etcd pods.
-      image: registry.k8s.io/etcd:3.5.21-0
+      image: registry.k8s.io/etcd:3.6.8-0
       command: [etcdctl, snapshot, save, /host/var/lib/etcd-$(KOBE_OPERATION).db]
       env:
         ETCDCTL_CACERT: /host/etc/kubernetes/pki/etcd/ca.crt

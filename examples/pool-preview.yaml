@@ -16,4 +16,4 @@ spec:
         allowFrom: [{ namespace: traefik }]
       metricsApi: true
   cluster:
-    version: "1.34"
+    version: "1.38"

@@ -15,4 +15,4 @@ spec:
         requests.cpu: 4
         requests.memory: 8Gi
   cluster:
-    version: "1.34"
+    version: "1.38"

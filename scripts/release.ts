@@ -45,7 +45,7 @@ const OPTIONS = {
 } as const
 
 const HELP = `Builds the two tarballs, the chart, the two images and the archives with Node.js, with checksums and a bill of materials.
-Needs Debian, root and micromamba.
+Needs Debian, root and micromamba. It downloads the node image's Kubernetes, from KOBE_KUBERNETES_MIRROR if that is set.
 
   --base IMAGE     the image's base, such as docker.io/library/node:26-alpine (default: one packed from this machine, for tests)
   --output FOLDER  default: ${OPTIONS.output.default}`
@@ -75,9 +75,9 @@ async function build(output: string, base: string | undefined): Promise<void> {
 }
 
 /** It never comes from the cache, so it has Debian's latest fixes. Returns its packages. */
-function packNodeImage(output: string): Component[] {
+async function packNodeImage(output: string): Promise<Component[]> {
   const archive = join(output, FILES.nodeImage.replace(/\.gz$/, ''))
-  const packages = buildNodeImage(archive)
+  const packages = await buildNodeImage(archive)
   run('gzip', '--no-name', archive)
   return packages
 }
@@ -126,7 +126,7 @@ try {
     // A run that fails must not leave the checksums of an earlier one.
     for (const name of Object.values(FILES)) rmSync(join(folder, name), { force: true })
     await build(folder, base)
-    await describeFiles(folder, base, packNodeImage(folder))
+    await describeFiles(folder, base, await packNodeImage(folder))
     console.log([`Kobe ${version} is in ${output}:`, ...Object.values(FILES)].join('\n  '))
     if (base === undefined) console.log('The image has the base for tests. For one that you distribute, pass --base.')
   }

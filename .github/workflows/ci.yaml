@@ -84,7 +84,7 @@ jobs:
           END
           # The doctor exits with 14 for a warning, which arm64 gets.
           kobe doctor --containers || test $? = 14
-          kobe with-lease --local --kubernetes 1.34 --nodes 3 --load shop:dev --load nginx:1.27 -- sh e2e.sh
+          kobe with-lease --local --kubernetes default --nodes 3 --load shop:dev --load nginx:1.27 -- sh e2e.sh
 
   # The runners have cgroup v2, so these jobs skip the files that need the stand-in for k3s, and say so in their last line.
   shard:

@@ -21,9 +21,8 @@ import { sharedCache } from './cache.ts'
 import { ensureContainers, unpackBusybox } from './containers.ts'
 import { unpackPackages } from './debian.ts'
 import { packImage } from './image-archive.ts'
-import { ensureImageProgram, kubernetesSource } from './kubernetes-from-source.ts'
+import { ensureEtcd, ensureProgram, kubernetesSource, RECORDED_VERSION } from './kubernetes-from-source.ts'
 
-const ROOT = join(import.meta.dirname, '..', '..')
 const E2E = 'registry.k8s.io/e2e-test-images'
 const PROGRAMS = 'k8s.io/kubernetes/test/images'
 
@@ -86,7 +85,7 @@ function packAll(debian: string): void {
     packImage({ files, archive: join(debian, `${name}.tar`), name: NAMES[name], config })
     rmSync(files, { recursive: true })
   }
-  const source = join(kubernetesSource(ROOT), 'test', 'images')
+  const source = join(kubernetesSource(RECORDED_VERSION), 'test', 'images')
   pack('busybox', { Cmd: ['sh'] }, () => {
     addTools(debian, files)
     // Specs expect busybox's messages from /bin/sh. Its `sh` drops variables with a dash in their name, which others expect to see.
@@ -97,7 +96,7 @@ function packAll(debian: string): void {
     // The shell of Debian's busybox would prefer its own `nc`.
     rmSync(join(files, 'bin', 'sh'))
     symlinkSync('bash', join(files, 'bin', 'sh'))
-    add(ensureImageProgram(ROOT, `${PROGRAMS}/agnhost`), 'agnhost')
+    add(ensureProgram(RECORDED_VERSION, `${PROGRAMS}/agnhost`), 'agnhost')
     symlinkSync('agnhost', join(files, 'agnhost-2'))
     mkdirSync(join(files, 'uploads'))
     for (const name of ['localhost.crt', 'localhost.key']) add(join(source, 'agnhost', 'porter', name), name)
@@ -108,16 +107,16 @@ function packAll(debian: string): void {
     writeFileSync(join(files, 'html', 'index.html'), 'It works.\n')
   })
   pack('nonewprivs', { Cmd: ['/nnp'] }, () => {
-    add(ensureImageProgram(ROOT, `${PROGRAMS}/nonewprivs`), 'nnp')
+    add(ensureProgram(RECORDED_VERSION, `${PROGRAMS}/nonewprivs`), 'nnp')
     chmodSync(join(files, 'nnp'), 0o6755)
   })
   // The real image is of 1.29. This build would wait for a kind that Kubernetes 1.34 does not serve.
   pack(
     'sample-apiserver',
     { Entrypoint: ['/sample-apiserver', '--disable-admission-plugins=MutatingAdmissionPolicy'] },
-    () => add(ensureImageProgram(ROOT, 'k8s.io/sample-apiserver'), 'sample-apiserver'),
+    () => add(ensureProgram(RECORDED_VERSION, 'k8s.io/sample-apiserver'), 'sample-apiserver'),
   )
-  pack('etcd', {}, () => add(ensureImageProgram(ROOT, 'go.etcd.io/etcd/server/v3'), 'usr/local/bin/etcd'))
+  pack('etcd', {}, () => add(ensureEtcd(), 'usr/local/bin/etcd'))
 }
 
 /** The first process of a container ignores SIGTERM unless it handles it. */

@@ -6,7 +6,10 @@ import { dirname, join } from 'node:path'
 import { sharedCache } from './cache.ts'
 
 /** Optimisation and debug information would only make the build longer. */
-const FLAGS = ['-trimpath', '-tags', 'disable_grpc_modules', '-gcflags', 'all=-N -l -dwarf=false', '-ldflags', '-s -w']
+export const goFlags = (linkerFlags: readonly string[] = []): string[] => [
+  ...['-trimpath', '-tags', 'disable_grpc_modules', '-gcflags', 'all=-N -l -dwarf=false'],
+  ...['-ldflags', ['-s', '-w', ...linkerFlags].join(' ')],
+]
 
 export interface GoModule {
   /** The folder of the results, or undefined if they are not built. */
@@ -29,7 +32,7 @@ export function goModule(name: string, title: string, cpuMinutes: number): GoMod
   const compileWith =
     (...command: string[]) =>
     (goPackage: string, program: string): void => {
-      execFileSync('go', [...command, ...FLAGS, '-o', program, goPackage], { ...options, stdio: 'inherit' })
+      execFileSync('go', [...command, ...goFlags(), '-o', program, goPackage], { ...options, stdio: 'inherit' })
     }
   return {
     dir: () => (existsSync(outputDir()) ? outputDir() : undefined),

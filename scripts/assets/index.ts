@@ -3,17 +3,16 @@
  * and what its nodes need to run containers. Each argument names something that fewer tests need.
  */
 
-import { join } from 'node:path'
 import { ensureContainers } from './containers.ts'
 import { buildJudges } from './judges.ts'
 import { buildKobectl } from './kobectl.ts'
 import { assetsDir, ensureKubernetes } from './kubernetes.ts'
-import { buildKubernetes } from './kubernetes-from-source.ts'
+import { ensureRecordedKubernetes } from './kubernetes-from-source.ts'
 import { ensureShells } from './shells.ts'
 
 const GETTERS: Readonly<Record<string, () => number>> = {
   kubernetes: getKubernetes,
-  source: () => buildKubernetes(join(import.meta.dirname, '..', '..')),
+  source: getRecordedKubernetes,
   kobectl: buildKobectl,
   judges: buildJudges,
   shells: getShells,
@@ -41,6 +40,11 @@ function getKubernetes(): number {
     console.error('Tests with a real API server are skipped. KUBEBUILDER_ASSETS may name its folder.')
   else console.log(`The real API server for tests is in ${assets}`)
   return assets === undefined ? 1 : 0
+}
+
+function getRecordedKubernetes(): number {
+  console.log(`The recorded version of Kubernetes is in ${ensureRecordedKubernetes()}`)
+  return 0
 }
 
 function getShells(): number {

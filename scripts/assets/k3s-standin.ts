@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { sharedCache } from './cache.ts'
 import { containersDir } from './containers.ts'
 import { packImage } from './image-archive.ts'
-import { kubernetesDir } from './kubernetes.ts'
+import { kubernetesDir, PACKAGED_KUBERNETES } from './kubernetes.ts'
 
 export interface K3sImage {
   /** Undefined if the cluster pulls the image. */
@@ -29,7 +29,7 @@ const CONFIG = {
 
 /** Returns the stand-in, rebuilding it if its source has changed, or the reason why this machine cannot build it. */
 export function ensureK3sStandIn(): K3sImage | { readonly skipped: string } {
-  const [kubernetes, containers] = [kubernetesDir(), containersDir()]
+  const [kubernetes, containers] = [kubernetesDir(PACKAGED_KUBERNETES), containersDir()]
   if (kubernetes === undefined || containers === undefined) {
     return { skipped: 'the k3s stand-in is built from the programs that `npm run assets` fetches' }
   }

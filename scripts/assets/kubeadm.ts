@@ -4,25 +4,21 @@ import { join } from 'node:path'
 import { buildImage } from '../image/build-image.ts'
 import { digestOfFiles, sharedCache } from './cache.ts'
 import { baseImages, containersDir, unpackBusybox } from './containers.ts'
-import {
-  CURRENT,
-  controlPlaneImages,
-  ensureControlPlaneImages,
-  PREVIOUS,
-  packPrograms,
-  previousServerDir,
-} from './control-plane-images.ts'
+import { controlPlaneImages, ensureControlPlaneImages, packPrograms } from './control-plane-images.ts'
 import { goModule } from './go-module.ts'
 import { packImage } from './image-archive.ts'
-import { kubernetesDir } from './kubernetes.ts'
+import { PACKAGED_KUBERNETES, previousKubernetes, programOf, testKubernetes } from './kubernetes.ts'
 
-/** That of the example. The programs in it are etcd 3.4. */
-export const ETCD_TAG = '3.5.21-0'
+/** That of the example. The programs in it are those of the tests. */
+const ETCD_TAG = '3.6.8-0'
+/** kubeadm derives etcd's flags from its tag, and the packaged etcd 3.4 knows only those of 3.5. */
+export const etcdTag = (): string => (testKubernetes() === PACKAGED_KUBERNETES ? '3.5.21-0' : ETCD_TAG)
+const PAUSE_TAGS = ['3.10.1', '3.10.2']
 const EXAMPLE = join(import.meta.dirname, '..', '..', 'examples', 'kubeadm')
 const ETCDUTL = goModule('etcdutl', 'etcdutl', 1)
 
 const archiveOf = (name: string): string => join(sharedCache('kubeadm-images'), `${name}.tar`)
-const current = (program: string): string => join(kubernetesDir() ?? '', 'bin', program)
+const current = (program: string): string => programOf(testKubernetes(), program)
 
 function withFolder(use: (folder: string) => void): void {
   const folder = mkdtempSync(`${archiveOf('work')}-`)
@@ -35,21 +31,32 @@ function withFolder(use: (folder: string) => void): void {
 }
 
 const images = (): Record<string, (archive: string) => void> => ({
-  [`etcd-${ETCD_TAG}`]: (archive) => packPrograms([current('etcd'), current('etcdctl')], [ETCD_TAG], archive),
-  [`kube-scheduler-${PREVIOUS}`]: (archive) =>
-    packPrograms([join(previousServerDir(), 'bin', 'kube-scheduler')], [`v${PREVIOUS}`], archive),
-  [`kube-scheduler-${CURRENT}`]: (archive) => packPrograms([current('kube-scheduler')], [`v${CURRENT}`], archive),
+  [`etcd-${ETCD_TAG}-${testKubernetes()}`]: (archive) =>
+    packPrograms([current('etcd'), current('etcdctl')], [...new Set([ETCD_TAG, etcdTag()])], archive),
+  ...Object.fromEntries(
+    [previousKubernetes(), testKubernetes()].map((version) => [
+      `kube-scheduler-${version}`,
+      (archive: string) => packPrograms([programOf(version, 'kube-scheduler')], [version], archive),
+    ]),
+  ),
   // Before an upgrade, kubeadm checks the cluster with a Job that asks this image for its version.
-  'pause-3.10.1': (archive) =>
+  [`pause-${PAUSE_TAGS.join('-')}`]: (archive) =>
     withFolder((files) => {
       unpackBusybox(join(containersDir() ?? '', 'bin', 'busybox'), files)
-      packImage({ files, archive, name: 'registry.k8s.io/pause:3.10.1', config: { Entrypoint: ['true'] } })
+      packImage({
+        files,
+        archive,
+        name: PAUSE_TAGS.map((tag) => `registry.k8s.io/pause:${tag}`),
+        config: { Entrypoint: ['true'] },
+      })
     }),
-  [`upgrade-${digestOfFiles(['Dockerfile', 'upgrade.sh'].map((file) => join(EXAMPLE, file)))}`]: (archive) =>
+  [`upgrade-${testKubernetes()}-${digestOfFiles(['Dockerfile', 'upgrade.sh'].map((file) => join(EXAMPLE, file)))}`]: (
+    archive,
+  ) =>
     withFolder((context) => {
       cpSync(EXAMPLE, context, { recursive: true })
       for (const program of ['kubeadm', 'kubelet']) cpSync(current(program), join(context, program))
-      const tag = `registry.example.com/kubeadm-upgrade:v${CURRENT}`
+      const tag = `registry.example.com/kubeadm-upgrade:${testKubernetes()}`
       buildImage({ context, base: `docker-archive:${baseImages()[0]}`, tag, archive })
     }),
 })

@@ -23,17 +23,16 @@ import { ensureKarpenter, karpenterFiles } from './karpenter.ts'
 import { buildKobectl, kobectlPath } from './kobectl.ts'
 import { ensureKubeadm, etcdutlDir, kubeadmImages } from './kubeadm.ts'
 import { ensureKubectl } from './kubectl.ts'
-import { assetsDir, ensureKubernetes } from './kubernetes.ts'
-import { buildKubernetes, recordedKubernetesDir } from './kubernetes-from-source.ts'
+import { assetsDir, ensureKubernetes, kubernetesDir, previousKubernetes } from './kubernetes.ts'
+import { ensureRecordedKubernetes, recordedKubernetesDir } from './kubernetes-from-source.ts'
+import { ensureMirror, kubernetesMirror } from './kubernetes-mirror.ts'
 import { ensureLua, luaPath } from './lua.ts'
 import { ensureMetricsServer, metricsServerPath } from './metrics-server.ts'
 import { ensureNpmPackage, type NpmPackage, npmPackageDir } from './npm-tarball.ts'
-import { ensureOlderKubernetes, olderKubernetesMirror } from './older-kubernetes.ts'
 import { ensureOpenssh, opensshProgram } from './openssh.ts'
 import { ACTION_NODE, actPath, ensureAct, GITLAB_CI_LOCAL, HAS_ACTION_NODE, WINDOWS_NODE } from './other-systems.ts'
 import { ensurePatroniImage, patroniImage } from './patroni.ts'
 import { ensurePolicyEngine, policyEngineDir } from './policy-engine.ts'
-import { installPreviousKubelet, previousKubeletPath } from './previous-kubelet.ts'
 import { ensurePrometheus, ensurePromtool, prometheusPath, promtoolPath } from './prometheus.ts'
 import { ensureShells, findShells } from './shells.ts'
 import { ensureVelero, veleroArchives } from './velero.ts'
@@ -120,7 +119,7 @@ export const TOOLS = {
   /** The version of Kubernetes whose responses are recorded. */
   'recorded-kubernetes': {
     whyMissing: () => unless(recordedKubernetesDir(), '`npm run assets -- source` builds it'),
-    fetch: () => buildKubernetes(ROOT),
+    fetch: ensureRecordedKubernetes,
   },
   /** A cluster that the test starts, with real kubelets on nodes that it can switch off. */
   cluster: { whyMissing: () => whyNotOnGivenCluster() ?? whyNoClusterNow(), fetch: fetchCluster },
@@ -148,14 +147,14 @@ export const TOOLS = {
   },
   docker: engine('docker'),
   podman: engine('podman'),
-  'older-kubernetes': {
+  'kubernetes-mirror': {
     whyMissing: () =>
-      unless(existsSync(olderKubernetesMirror()), '`npm run test:release -- containers/kubernetes` fetches it'),
-    fetch: ensureOlderKubernetes,
+      unless(existsSync(kubernetesMirror()), '`npm run test:release -- containers/kubernetes` fetches it'),
+    fetch: ensureMirror,
   },
   'previous-kubelet': {
-    whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-and-upgrade` fetches it'),
-    fetch: installPreviousKubelet,
+    whyMissing: () => unless(kubernetesDir(previousKubernetes()), '`npm run e2e -- scale-and-upgrade` fetches it'),
+    fetch: () => ensureKubernetes(previousKubernetes()),
   },
   /** The images of a cluster that kubeadm makes and upgrades, and etcdutl. */
   kubeadm: {

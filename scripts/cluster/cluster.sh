@@ -8,12 +8,11 @@
 #
 # A machine boots with the memory limit in the file DIR/NAME/memory, such as 2G, if there is one.
 #
-# Programs: KOBE_KUBERNETES (conda-forge) and KOBE_CONTAINERS (Debian); the store of images that all nodes begin with: KOBE_IMAGES.
+# Programs: KOBE_KUBERNETES (a release) and KOBE_CONTAINERS (Debian); the store of images that all nodes begin with: KOBE_IMAGES.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 . "$here/await.sh"
 . "$here/cgroups.sh"
-PATH=$KOBE_KUBERNETES/bin:$PATH
 
 ### Machines
 
@@ -88,6 +87,7 @@ prepare() {
   [ "$n" != none ] || die "all networks from 10.201.0.0/16 to 10.250.0.0/16 are in use"
   use_net "10.$n"
   echo "$net" >"$dir/net"
+  echo "$KOBE_KUBERNETES" >"$dir/programs"
   cp -al "$KOBE_IMAGES" "$dir/images" 2>/dev/null || { rm -rf "$dir/images" && cp -a "$KOBE_IMAGES" "$dir/images"; }
 }
 
@@ -202,4 +202,7 @@ while :; do
 done
 mac=$(printf '%s' "$dir" | md5sum | sed 's/^\(..\)\(..\)\(..\)\(..\)\(..\).*/02:\1:\2:\3:\4:\5/')
 [ ! -e "$dir/net" ] || use_net "$(cat "$dir/net")"
+# A node that starts later runs the release that its cluster began with.
+[ "$command" != start ] || [ ! -e "$dir/programs" ] || KOBE_KUBERNETES=$(cat "$dir/programs")
+PATH=$KOBE_KUBERNETES/bin:$PATH
 "$command" "$@"

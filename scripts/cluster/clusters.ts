@@ -7,8 +7,7 @@ import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { baseImages, containersDir, ensureContainers } from '../assets/containers.ts'
-import { ensureKubernetes, kubernetesDir } from '../assets/kubernetes.ts'
-import { previousNodeDir } from '../assets/previous-kubelet.ts'
+import { ensureKubernetes, kubernetesDir, prefixOf, previousKubernetes } from '../assets/kubernetes.ts'
 import { imageStore } from './images.ts'
 
 const CLUSTERS = join(import.meta.dirname, '..', '..', '.cache', 'clusters')
@@ -107,7 +106,7 @@ async function command({ name, words: [verb = '', ...rest], store = '' }: Comman
     KOBE_KUBERNETES: kubernetesDir() ?? '',
     KOBE_CONTAINERS: containersDir() ?? '',
     KOBE_IMAGES: store,
-    KOBE_PREVIOUS: previousNodeDir(),
+    KOBE_PREVIOUS: prefixOf(previousKubernetes()),
     KOBE_NODE: process.execPath,
   }
   const child = spawn(PROGRAM, [verb, clusterDir(name), ...rest], { env, stdio: ['ignore', 'pipe', 'pipe'] })

@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import {
   cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempDisposableSync,
   mkdtempSync,
@@ -15,6 +16,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { DEFAULT_KUBERNETES, minorOf } from '../../src/api/kubernetes-versions.ts'
 import type { EngineName } from '../../src/backends/embedded/container-engine/engine.ts'
 import { NODE_IMAGE_FILE } from '../../src/backends/embedded/container-engine/node-image.ts'
 import { sharedCache } from '../assets/cache.ts'
@@ -24,7 +26,7 @@ import { unpackDebianRoot, whyNoDebianRoot } from '../assets/debian-root.ts'
 import { ensureKubectl } from '../assets/kubectl.ts'
 import { copyBuildTo } from '../bundle/cached-build.ts'
 import { whyNoCluster } from '../cluster/clusters.ts'
-import { buildInputs } from '../node-image/build-inputs.ts'
+import { buildInputs, nodeKubernetes } from '../node-image/build-inputs.ts'
 import { ensureNodeImage, nodeImageArchive } from '../node-image/build-node-image.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
@@ -86,11 +88,22 @@ export async function startEngineMachine(engine: EngineName, folders: readonly s
   }
 }
 
+/** Makes the package expect the tests' node image. */
+function setDefaultKubernetes(kobe: string): void {
+  const assignment = (version: string): string => `DEFAULT_KUBERNETES = patchOf("${minorOf(version)}")`
+  for (const file of globSync(join(kobe, 'dist', '**', '*.js'))) {
+    const code = readFileSync(file, 'utf8')
+    if (code.includes(assignment(DEFAULT_KUBERNETES)))
+      writeFileSync(file, code.replace(assignment(DEFAULT_KUBERNETES), assignment(nodeKubernetes())))
+  }
+}
+
 export function installKobe(work: string): void {
   const [kobe, release] = [join(work, 'kobe'), join(work, 'release')]
   for (const name of ['package.json', 'bin', 'deploy', 'docs', 'examples'])
     cpSync(join(ROOT, name), join(kobe, name), { recursive: true })
   copyBuildTo(kobe)
+  setDefaultKubernetes(kobe)
   cpSync(process.execPath, join(work, 'bin', 'node'))
   for (const name of ['kubectl', 'helm'])
     cpSync(join(ROOT, '.cache', 'tools', name), join(work, 'bin', name), { dereference: true })

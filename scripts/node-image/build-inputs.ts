@@ -2,26 +2,17 @@
 
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempDisposableSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
-import { dirname, join } from 'node:path'
+import { cpSync, existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { DEFAULT_KUBERNETES } from '../../src/api/kubernetes-versions.ts'
-import { KUBERNETES_PROGRAMS, releasePath } from '../../src/backends/embedded/container-engine/kubernetes-programs.ts'
 import { ensureRuntime } from '../archive/build-archive.ts'
 import { sharedCache } from '../assets/cache.ts'
 import { moveOnce } from '../assets/conda.ts'
 import { unpackPackages } from '../assets/debian.ts'
 import { download, sources, whyNoDebianRoot } from '../assets/debian-root.ts'
 import { packImage } from '../assets/image-archive.ts'
-import { ensureKubernetes } from '../assets/kubernetes.ts'
+import { PACKAGED_KUBERNETES } from '../assets/kubernetes.ts'
+import { ensureMirror } from '../assets/kubernetes-mirror.ts'
 
 export const NODE_BASE = 'localhost/kobe-node-base:1'
 
@@ -30,37 +21,38 @@ const PACKAGES = /--no-install-recommends \\\n(.*)\\/.exec(DOCKERFILE)?.[1]?.tri
 /** The Dockerfile deletes this folder. */
 const REPOSITORY = '/var/cache/packages'
 
+/**
+ * The Kubernetes of the node image in tests. Only the release tests wait for the build of the version that users get. The other tests and
+ * the benches take the packaged release, and name their image after it.
+ */
+export const nodeKubernetes = (): string => process.env['KOBE_TEST_NODE_KUBERNETES'] ?? PACKAGED_KUBERNETES
+
+export function useReleasedNodeImage(): void {
+  process.env['KOBE_TEST_NODE_KUBERNETES'] = DEFAULT_KUBERNETES
+}
+
 /** It has `base.tar` and `mirror`. */
 export const buildInputs = (): string =>
-  sharedCache(`node-inputs-${hash('sha256', [...PACKAGES, DEFAULT_KUBERNETES, process.version].join()).slice(0, 12)}`)
+  sharedCache(`node-inputs-${hash('sha256', [...PACKAGES, nodeKubernetes(), process.version].join()).slice(0, 12)}`)
 
-/** Returns the conda prefix of Kubernetes. @throws Error if this machine cannot make the inputs */
-export function kubernetesPrefix(): string {
-  const why = whyNoDebianRoot()
-  const prefix = why === undefined ? ensureKubernetes() : { skipped: why }
-  if (typeof prefix !== 'string') throw new Error(`the node image cannot be built here: ${prefix.skipped}`)
-  return prefix
-}
-
-export function ensureBuildInputs(target = buildInputs()): string {
-  if (existsSync(target)) return target
-  const prefix = kubernetesPrefix()
-  using work = mkdtempDisposableSync(`${target}-`)
+/** @throws Error if this machine cannot make the inputs */
+export function ensureBuildInputs(): string {
+  if (existsSync(buildInputs())) return buildInputs()
+  using work = mkdtempDisposableSync(`${buildInputs()}-`)
   const inputs = join(work.path, 'inputs')
-  addToMirror(join(inputs, 'mirror'), prefix, DEFAULT_KUBERNETES)
-  packImage({ files: makeBase(work.path), archive: join(inputs, 'base.tar'), name: NODE_BASE, config: {} })
-  moveOnce(inputs, target)
-  return target
+  mkdirSync(inputs)
+  const missing = ensureMirror(join(inputs, 'mirror'), [nodeKubernetes()])
+  if (missing !== undefined) throw new Error(`the node image cannot be built here: ${missing.skipped}`)
+  packBase(work.path, join(inputs, 'base.tar'))
+  moveOnce(inputs, buildInputs())
+  return buildInputs()
 }
 
-/** Links the programs of a conda prefix into the layout of Kubernetes' releases. */
-export function addToMirror(mirror: string, prefix: string, version: string): void {
-  for (const program of KUBERNETES_PROGRAMS) {
-    const path = join(mirror, releasePath(program, { version, architecture: 'amd64' }))
-    mkdirSync(dirname(path), { recursive: true })
-    symlinkSync(join(prefix, 'bin', program), path)
-    writeFileSync(`${path}.sha256`, hash('sha256', readFileSync(path)))
-  }
+/** @throws Error if this machine cannot make the base */
+export function packBase(work: string, archive: string): void {
+  const why = whyNoDebianRoot()
+  if (why !== undefined) throw new Error(`the node image cannot be built here: ${why}`)
+  packImage({ files: makeBase(work), archive, name: NODE_BASE, config: {} })
 }
 
 function makeBase(work: string): string {

@@ -7,7 +7,9 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { errorMessage } from '../../src/base/error-message.ts'
+import { useKubernetes } from '../assets/kubernetes.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
+import { useReleasedNodeImage } from '../node-image/build-inputs.ts'
 import { readLastRun, saveFailed, saveFinished, saveLastRun, saveUnfinished } from './history.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
 import { beginPasses } from './passes.ts'
@@ -87,10 +89,13 @@ function noteTimes(stage: string, results: readonly Result[], run: { seconds: nu
   console.log(`== ${stage} took ${run.seconds} s${recorded ? ` (recorded: ${recorded} s)` : ''}`)
 }
 
-/** Returns the function that records the passes of a run. The gate records none, so that it leaves its checkout as it is. */
+/**
+ * Returns the function that records the passes of a run. The gate records none, so that it leaves its checkout as it is. A pass on another
+ * version of Kubernetes says nothing of the usual one.
+ */
 function beginRecording(names: readonly string[], request: Request): (results: readonly Result[]) => void {
   const recorded = request.all ? names : names.filter((name) => name.startsWith('test/release/'))
-  if (recorded.length === 0 || request.testNamePattern !== undefined) return () => undefined
+  if (recorded.length === 0 || (request.testNamePattern ?? request.kubernetes) !== undefined) return () => undefined
   const record = beginPasses(recorded)
   return (results) => {
     // A failure outside of every file, such as an unhandled error, may have come from any of them.
@@ -120,7 +125,7 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
   // A run that is interrupted later keeps what it has found.
   saveFailed(results, started)
   if (testNamePattern === undefined) saveFinished(started)
-  if (!request.lag) addTimes(MEASURED, times)
+  if (!request.lag && request.kubernetes === undefined) addTimes(MEASURED, times)
   return results
 }
 
@@ -155,6 +160,9 @@ async function runRepeatedly(request: Request): Promise<readonly Result[]> {
 
 /** @throws Error if this machine cannot do what the request asks for */
 function prepare(request: Request): void {
+  if (request.kubernetes !== undefined) useKubernetes(request.kubernetes)
+  const files = filesAndChecksIn(request.phases).filter(request.isChosen)
+  if (files.some((file) => file.startsWith('test/release/'))) useReleasedNodeImage()
   const whyNoHost = request.host === 'real' ? provideTool('kubernetes') : undefined
   if (whyNoHost !== undefined) throw new Error(`--host real needs kube-apiserver and etcd: ${whyNoHost}`)
   process.env['KOBE_TEST_HOST'] = request.host

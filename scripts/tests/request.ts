@@ -25,6 +25,7 @@ const OPTIONS = {
   /** `.ci/run` sets this. `npm test` does not run again, and the summary includes its results. */
   'after-npm-test': { type: 'boolean' },
   since: { type: 'string' },
+  kubernetes: { type: 'string' },
   host: { type: 'string', default: 'embedded' },
 } as const
 

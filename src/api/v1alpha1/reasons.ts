@@ -93,6 +93,8 @@ export const Reason = {
   JobsFailing: 'JobsFailing',
   /** A new pool relies on a risky default, such as privileged k3s pods. The message names the setting. */
   RiskyDefault: 'RiskyDefault',
+  /** A new pool runs a version of Kubernetes that upstream no longer supports. The message names the supported versions. */
+  VersionEnded: 'VersionEnded',
   /** The upgrade is finished: the new template works, and no free member is outdated. */
   UpgradeComplete: 'UpgradeComplete',
   /** The upgrade cannot proceed. `maxSurge: 0` allows no extra member, and `minReadyDuringUpgrade` allows no Ready member to be removed. */

@@ -1,11 +1,13 @@
 /** Finds the settings that the schema accepts but the `vkobe` backend refuses or ignores. */
+
 import { DEFAULT_CONTROLLERS, VKOBE_DEFAULTS } from '../../api/v1alpha1/backend-vkobe.ts'
+import { vkobeVersionOf } from '../../api/v1alpha1/member-version.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 import { EMBEDDED_VERSION } from '../embedded/git-version.ts'
 import { ignoredForPods, unsupportedForPods } from '../parts/pods/unsupported.ts'
 import { usesClaim } from '../parts/render/claim.ts'
 import { isEmbedded, METRICS_API_PORT, PORTS, settingsOf, usesStore } from './render/input.ts'
-import { RELEASES, releaseOf, versionOf } from './versions.ts'
+import { RELEASES, releaseOf } from './versions.ts'
 
 type Template = Pick<MemberTarget, 'backend' | 'cluster'>
 
@@ -45,14 +47,14 @@ function portsInUse(template: Template): UnsupportedSetting[] {
 }
 
 function ofUpstream({ backend, cluster }: Template): UnsupportedSetting[] {
-  const { path, version } = versionOf(backend, cluster)
+  const { path, version } = vkobeVersionOf(backend, cluster)
   if (releaseOf(version) !== undefined) return []
   const minors = Object.keys(RELEASES)
   return [{ path, what: `version ${version}, only ${minors.join(', ')} or a patch release from v${minors[0]}.0 on` }]
 }
 
 function ofEmbedded(template: Template): UnsupportedSetting[] {
-  const { path, version } = versionOf(template.backend, template.cluster)
+  const { path, version } = vkobeVersionOf(template.backend, template.cluster)
   const { kcm } = settingsOf(template)
   const minor = EMBEDDED_VERSION.replace(/^v|\.\d+$/g, '')
   const refused: [boolean, string, string][] = [

@@ -35,7 +35,7 @@ export const POOL_CHOICE_OPTIONS = [
   },
   {
     flags: '--kubernetes <version>',
-    description: `implies --containers: run Kubernetes' own control plane, such as 1.33, 1.33.4, or default for ${DEFAULT_KUBERNETES}`,
+    description: `implies --containers: run Kubernetes' own control plane, such as 1.38, 1.37.3, or default for ${DEFAULT_KUBERNETES}`,
   },
   {
     flags: '--nodes <count>',

@@ -4,8 +4,8 @@ import type { Output } from '../terminal/output.ts'
 
 /**
  * Wraps a logger so that some warnings are also printed to the user, once each: problems in a member's start or setup
- * (such as lost writes, or an addon's field that the cluster dropped), and settings that a pool ignores. The latter are
- * printed because a job's temporary pool is gone before anyone could read its status.
+ * (such as lost writes, or an addon's field that the cluster dropped), settings that a pool ignores, and a version that
+ * has ended. The last two are printed because a job's temporary pool is gone before anyone could read its status.
  */
 export function printingSetupWarnings(log: Log, output: Output, printed = new Set<string>()): Log {
   return {
@@ -26,7 +26,7 @@ export function printingSetupWarnings(log: Log, output: Output, printed = new Se
 
 function warningOf(fields: object, message: string): string | undefined {
   const reason = 'reason' in fields ? fields.reason : undefined
-  if (reason === Reason.SpecIgnored && 'ClusterPool' in fields)
+  if ((reason === Reason.SpecIgnored || reason === Reason.VersionEnded) && 'ClusterPool' in fields)
     return `pool ${String(fields.ClusterPool).split('/').at(-1)}: ${message}`
   return 'lostWrites' in fields || reason === Reason.SetupWarning ? message : undefined
 }

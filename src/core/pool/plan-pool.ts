@@ -26,6 +26,7 @@ import {
 import type { FailureAccount } from './failures.ts'
 import { gatherFacts } from './gather-facts.ts'
 import { ignoredSettings } from './ignored-settings.ts'
+import { newPoolWarnings } from './new-pool-warnings.ts'
 import { bootstrapDeadline, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { startingUntil } from './proof.ts'
@@ -33,7 +34,6 @@ import { recycle } from './recycle.ts'
 import { isFailedRevision } from './revisions/history.ts'
 import { endOfPinNotes, failedRevision } from './revisions/notices.ts'
 import { planRestore } from './revisions/restore.ts'
-import { riskyDefaultNotes } from './risky-defaults.ts'
 import { backoffNote, inBackoff } from './rules/backoff.ts'
 import { driftedCreatingRule } from './rules/drifted-creating-rule.ts'
 import { driftedReadyRule } from './rules/drifted-ready-rule.ts'
@@ -113,7 +113,7 @@ function runRules(facts: PoolFacts): PartialPlan {
   if (pool.metadata.deletionTimestamp !== undefined)
     return addOutcome(EMPTY_PLAN, { ...deletionOutcome(facts), wakeAt: demandEnds(facts) })
   if (!pool.metadata.finalizers?.includes(Finalizer.poolCleanup)) {
-    return addOutcome(EMPTY_PLAN, { actions: [{ kind: 'AddFinalizer' }], notes: riskyDefaultNotes(pool) })
+    return addOutcome(EMPTY_PLAN, { actions: [{ kind: 'AddFinalizer' }], notes: newPoolWarnings(pool) })
   }
   const start = addOutcome(EMPTY_PLAN, gates(facts))
   const unseen = ownWritesUnseen(facts)

@@ -2,8 +2,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { kubernetesDir } from '../../../scripts/assets/kubernetes.ts'
-import { previousKubeletPath } from '../../../scripts/assets/previous-kubelet.ts'
+import { previousKubernetes, programOf, testKubernetes } from '../../../scripts/assets/kubernetes.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { deployWorkload, MIN_AVAILABLE } from '../../support/harness/real-nodes/workload.ts'
 import { PATIENCE_MS, type RealNodes, startRealNodes } from '../../support/harness/real-nodes/world.ts'
@@ -36,7 +35,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet'))(`real workers`, 
 
   beforeAll(async () => {
     world = await startRealNodes(cleanup, WORKERS)
-    const old = await offerKubelet(previousKubeletPath())
+    const old = await offerKubelet(programOf(previousKubernetes(), 'kubelet'))
     const env = { ...process.env, CLUSTER_DIR: world.machines.dir, KOBE_KUBERNETES_VERSION: old }
     for (const name of WORKERS) await ok(join(world.kobe.dir, 'driver.sh'), ['upgrade', `vm-${name}`], { env })
     await eventually(
@@ -63,21 +62,22 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet'))(`real workers`, 
     expect(world.cordoned()).toEqual([])
   })
 
-  test('they go from kubelet 1.33 to 1.34 without a reboot', async () => {
+  test('their kubelets go to the next minor version without a reboot', async () => {
+    const minor = Number(testKubernetes().split('.')[1])
     const boots = world.countBoots()
     const upgradeTo = (version: string) => world.cli(`cluster upgrade lab --to ${version} --max-unavailable 1`)
-    expect(await upgradeTo('1.35.0')).toEqual({
+    expect(await upgradeTo(`1.${minor + 1}.0`)).toEqual({
       code: REFUSED,
       output: expect.stringContaining('newer than the API server'),
     })
-    expect(await upgradeTo('1.34.99')).toEqual({
+    expect(await upgradeTo(`1.${minor}.99`)).toEqual({
       code: FAILED,
-      output: expect.stringContaining('there is no kubelet v1.34.99'),
+      output: expect.stringContaining(`there is no kubelet v1.${minor}.99`),
     })
-    expect(versions()).toEqual(WORKERS.map(() => expect.stringMatching(/^v1\.33\./)))
+    expect(versions()).toEqual(WORKERS.map(() => expect.stringContaining(previousKubernetes())))
 
-    expect((await upgradeTo(await offerKubelet(join(kubernetesDir()!, 'bin', 'kubelet')))).code).toBe(0)
-    expect(versions()).toEqual(WORKERS.map(() => expect.stringMatching(/^v1\.34\./)))
+    expect((await upgradeTo(await offerKubelet(programOf(testKubernetes(), 'kubelet')))).code).toBe(0)
+    expect(versions()).toEqual(WORKERS.map(() => expect.stringContaining(testKubernetes())))
     expect(boots()).toEqual([0, 0, 0, 0])
   })
 

@@ -6,7 +6,6 @@ import { ensureE2eSuite } from '../../../scripts/assets/kubernetes-from-source.t
 import { ensureEngine } from '../../../scripts/engine/engines.ts'
 import { shellQuoted } from '../../../src/base/shell-quoted.ts'
 import { startEngineWorld, UP } from '../../support/harness/engine-world.ts'
-import { ROOT } from '../../support/run.ts'
 import { listSpecs, runSpecs, type SpecResult, type Target } from './e2e-suite.ts'
 import type { Options, Say } from './run-upstream.ts'
 
@@ -16,8 +15,7 @@ const SPEC_LIMIT_MS = 420_000
 
 /** Returns the exit code. */
 export async function runNetworkPolicies({ focus = '', verbose }: Options, say: Say): Promise<number> {
-  const suite = ensureE2eSuite(ROOT)
-  if (suite === undefined) return 1
+  const suite = ensureE2eSuite()
   ensureEngine('docker')
   const agnhost = ensureConformanceImages().find((archive) => archive.endsWith('agnhost.tar'))
   await using world = await startEngineWorld('docker')

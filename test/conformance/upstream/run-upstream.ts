@@ -34,8 +34,7 @@ export async function runUpstream(options: Options, say: Say): Promise<number> {
   const focus = new RegExp(options.focus ?? '')
   const tools = ensureKubectl(ROOT)
   if ('skipped' in tools) throw new Error(`The specs need kubectl: ${tools.skipped}`)
-  const program = ensureE2eSuite(ROOT)
-  if (program === undefined) return 1
+  const program = ensureE2eSuite()
   const kobe = createTestKobe()
   const show = ({ title, state, seconds, log }: SpecResult): void => {
     say(`${state.padEnd(7)} ${String(seconds).padStart(3)} s  ${title}`)

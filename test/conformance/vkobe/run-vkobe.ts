@@ -91,9 +91,7 @@ function ensurePrograms(): string {
   for (const tool of [ensureKubectl(ROOT), ensureControlPlaneImages()]) {
     if (tool !== undefined && 'skipped' in tool) throw new Error(tool.skipped)
   }
-  const program = ensureE2eSuite(ROOT)
-  if (program === undefined) throw new Error('The suite cannot be built without Go.')
-  return program
+  return ensureE2eSuite()
 }
 
 /** The last result of each spec. */

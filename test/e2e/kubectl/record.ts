@@ -22,7 +22,7 @@ try {
   }
   const { clientVersion } = JSON.parse(await ok(KUBECTL, ['version', '--client', '-o', 'json']))
   await writeRecording('origin', {
-    kubernetes: `Kubernetes v${RECORDED_VERSION}`,
+    kubernetes: `Kubernetes ${RECORDED_VERSION}`,
     digest: await recordedDigest(),
     kubectl: clientVersion.gitVersion,
   })

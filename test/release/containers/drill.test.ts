@@ -9,7 +9,7 @@ import { needs } from '../../support/needs.ts'
 import { until } from '../../support/run.ts'
 
 const GUIDE = 'docs/guides/drill.md'
-const LOCAL = 'kobe with-lease --local --kubernetes 1.34'
+const LOCAL = 'kobe with-lease --local --kubernetes default'
 const DRILL = 'kobe node drill --url http://shop/'
 const ROUNDS = Array.from({ length: Number(process.env['KOBE_TEST_DRILLS'] ?? 1) }, (_, at) => at + 1)
 const WORKERS = ['worker-1', 'worker-2']
@@ -86,7 +86,7 @@ describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
   beforeAll(async () => {
     world = await startShop()
     world.write('pool.yaml', 'kind: ClusterPool\nspec: {size: 1, maxClusters: 1}')
-    await sh(`${UP} --kubernetes 1.34 --nodes 3 --pool-file pool.yaml
+    await sh(`${UP} --kubernetes default --nodes 3 --pool-file pool.yaml
       kobe lease containers --name dev --ttl 2h --kubeconfig ~/.kube/config; kobe load dev --image shop:dev`)
   }, 400_000)
   afterAll(() => world?.[Symbol.asyncDispose]())

@@ -12,7 +12,7 @@ import { ROOT } from '../../support/run.ts'
 const REGISTRY = '127.0.0.1:5000'
 const PULLED = `${REGISTRY}/shop:1`
 const WELCOME = 'Welcome to the shop'
-const LOCAL = 'kobe with-lease --local --kubernetes 1.34'
+const LOCAL = 'kobe with-lease --local --kubernetes default'
 const JOB = `${LOCAL} --load shop:dev -- sh e2e.sh`
 /** The first job also builds the node image. */
 const LIMIT = { timeoutMs: 380_000 }
@@ -76,8 +76,8 @@ describe.runIf(needs('docker', 'image'))("under today's Docker", { timeout: 400_
 
   test('a foreign default platform applies neither to the node nor to the image of another version', async () => {
     // The programs of the default version stand in for those of another.
-    const output = await sh(`ln -s ${DEFAULT_KUBERNETES} mirror/v1.34.0
-      DOCKER_DEFAULT_PLATFORM=linux/arm64 ${JOB.replace('1.34', 'v1.34.0')}`)
+    const output = await sh(`ln -s ${DEFAULT_KUBERNETES} mirror/v1.36.0
+      DOCKER_DEFAULT_PLATFORM=linux/arm64 ${JOB.replace('default', 'v1.36.0')}`)
     expect(output).toContain(WELCOME)
   })
 

@@ -1,16 +1,20 @@
 /** Members with upstream's control plane. The tests of the pool build on each other. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { olderKubernetesMirror } from '../../../scripts/assets/older-kubernetes.ts'
-import { TESTED_KUBERNETES } from '../../../src/api/kubernetes-versions.ts'
+import { testKubernetes } from '../../../scripts/assets/kubernetes.ts'
+import { kubernetesMirror, mirroredVersions } from '../../../scripts/assets/kubernetes-mirror.ts'
+import { DEFAULT_KUBERNETES, minorOf } from '../../../src/api/kubernetes-versions.ts'
 import { KUBERNETES_PROGRAMS } from '../../../src/backends/embedded/container-engine/kubernetes-programs.ts'
 import type { EngineWorld } from '../../support/harness/engine-world.ts'
 import { startEngineWorld, UP } from '../../support/harness/engine-world.ts'
-import { sectionOf } from '../../support/harness/manual.ts'
+import { blocksOf, sectionOf } from '../../support/harness/manual.ts'
+import { blockOnTestedKubernetes } from '../../support/harness/tested-version.ts'
 import { needs } from '../../support/needs.ts'
 import { ROOT } from '../../support/run.ts'
 
-const MIRROR = `KOBE_KUBERNETES_MIRROR=${olderKubernetesMirror()}`
+const MIRROR = `KOBE_KUBERNETES_MIRROR=${kubernetesMirror()}`
+const VERSION = testKubernetes()
+const MOVE_FROM_KIND = blocksOf('docs/guides/move-from-kind.md').map(blockOnTestedKubernetes)
 const HOST = 'kubectl --kubeconfig .kobe/host.kubeconfig -n kobe-system'
 const POOL = `kind: ClusterPool
 spec:
@@ -26,7 +30,7 @@ const output = new PassThrough().on('data', (text) => console.log(String(text).t
 new Exec(config).exec('default', 'with-group', 'main', ['sh', '-c', 'wc -c; exit 3'], output, null, Readable.from(['hello']), false,
   (status) => console.log(status.details.causes[0].message))`
 
-describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 400_000 }, () => {
+describe.runIf(needs('docker', 'kubernetes-mirror'))('under docker', { timeout: 400_000 }, () => {
   let world: EngineWorld
   const sh = (script: string) => world.sh(script)
   const setVersion = (version: string) =>
@@ -38,27 +42,29 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
   }, 180_000)
   afterAll(() => world?.[Symbol.asyncDispose]())
 
-  test("the guides' job passes on 1.34, which needs no mirror, and on 1.31", async () => {
+  test(`the guides' job passes on the default version, which needs no mirror, and on ${VERSION}`, async () => {
     await world.follow(sectionOf('docs/guides/run-your-image.md', 'Test the image in a temporary cluster'))
-    await world.follow('docs/guides/move-from-kind.md', MIRROR)
+    await world.follow(MOVE_FROM_KIND, MIRROR)
   })
 
-  test.each(TESTED_KUBERNETES.filter((version) => !/^v1\.3[124]\./.test(version)))(
-    'the job passes on %s',
-    async (version) => {
-      const output = await sh(
-        `${MIRROR} kobe with-lease --local --kubernetes ${version} --load shop:dev -- sh -c 'kubectl get --raw /version; sh e2e.sh'`,
-      )
-      expect(output).toMatch(new RegExp(`${version}.*Welcome to the shop`, 's'))
-    },
-  )
+  test.each([
+    ['--containers', DEFAULT_KUBERNETES],
+    ['--kubernetes default', DEFAULT_KUBERNETES],
+    ...mirroredVersions()
+      .filter((version) => ![DEFAULT_KUBERNETES, VERSION, 'v1.31.4'].includes(version))
+      .map((version) => [`--kubernetes ${minorOf(version)}`, version]),
+  ])('the job passes under %s, whose kubelet reports %s', async (option, version) => {
+    const job = "sh -c 'kubectl get nodes -o jsonpath={..kubeletVersion}; sh e2e.sh'"
+    const output = await sh(`${MIRROR} kobe with-lease --local ${option} --load shop:dev -- ${job}`)
+    expect(output).toMatch(new RegExp(`^${version}.*Welcome to the shop`, 's'))
+  })
 
-  describe.each(['1.34', '1.31'])('a warm member of %s', (version) => {
+  describe.each(['1.31', minorOf(VERSION)])('a warm member of %s', (version) => {
     beforeAll(async () => {
       await world.build('shop:dev', 'Welcome')
       world.write('pool.yaml', POOL)
       await sh(`[ ! -e .kobe ] || kobe down --purge; rm -f ~/.kube/config
-        [ -e mirror ] || { cp -r ${olderKubernetesMirror()} mirror; busybox httpd -f -vv -p 127.0.0.1:80 -h mirror &>mirror.log & }
+        [ -e mirror ] || { cp -r ${kubernetesMirror()} mirror; busybox httpd -f -vv -p 127.0.0.1:80 -h mirror &>mirror.log & }
         KOBE_KUBERNETES_MIRROR=http://127.0.0.1 ${UP} --kubernetes ${version} --pool-file pool.yaml
         kobe lease containers --name dev --kubeconfig ~/.kube/config; kobe load dev --image shop:dev; kubectl get configmap greeting
         kubectl apply -f ${import.meta.dirname}/kubernetes.yaml; kubectl wait pods --all --for condition=Ready --timeout 90s`)
@@ -116,15 +122,15 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
     )
   })
 
-  test('the pool rolls to 1.34 and is undone, while the leased member keeps serving', async () => {
+  test('the pool rolls to the default version and is undone, while the leased member keeps serving', async () => {
     await sh(
       'while [ ! -e rolled ]; do kubectl get --raw /api/v1/namespaces/default/pods/urgent:8080/proxy/ || true; sleep 0.5; done &>answers &',
     )
-    await setVersion('1.34')
+    await setVersion(minorOf(DEFAULT_KUBERNETES))
     await sh('kobe pool status --wait')
-    expect(await versionOfNextJob()).toBe('v1.34.3')
+    expect(await versionOfNextJob()).toBe(DEFAULT_KUBERNETES)
     await sh('kobe pool undo containers --wait')
-    expect(await versionOfNextJob()).toBe('v1.31.4')
+    expect(await versionOfNextJob()).toBe(VERSION)
     expect(await sh('touch rolled; sort -u answers')).toBe('Welcome')
   })
 
@@ -138,7 +144,7 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
     await world.untilPrints(`${HOST} get clusterinstances -o jsonpath={..phase}`, 'Ready')
     await setVersion(version)
     expect((await sh('! kobe pool status --wait 2>&1')).replace(/\s+/g, ' ')).toMatch(cause)
-    expect(await versionOfNextJob()).toBe('v1.31.4')
+    expect(await versionOfNextJob()).toBe(VERSION)
     await sh('kobe pool undo containers --wait')
   })
 
@@ -173,13 +179,13 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
   })
 })
 
-test.runIf(needs('podman', 'older-kubernetes'))(
+test.runIf(needs('podman', 'kubernetes-mirror'))(
   "the guides' job passes under podman",
   { timeout: 600_000 },
   async () => {
     await using world = await startEngineWorld('podman')
     await world.follow(sectionOf('docs/guides/run-your-image.md', 'Test the image in a temporary cluster'))
     // On a machine with cgroup v1, the guide's own `podman run` would add a warning to the output.
-    await world.follow('docs/guides/move-from-kind.md', MIRROR, 'PODMAN_IGNORE_CGROUPSV1_WARNING=1')
+    await world.follow(MOVE_FROM_KIND, MIRROR, 'PODMAN_IGNORE_CGROUPSV1_WARNING=1')
   },
 )

@@ -73,7 +73,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
   if (engine !== 'docker') return
 
   test("a job's log names the step at which the start is stuck", async () => {
-    const output = await world.sh(`kobe with-lease --local --kubernetes 1.34 -- echo leased &>slow.log & job=$!
+    const output = await world.sh(`kobe with-lease --local --kubernetes default -- echo leased &>slow.log & job=$!
       signal() { docker exec $(docker ps --quiet) sh -c "until kill -$1 \\$(pidof kubelet); do :; done" 2>/dev/null; }
       until signal STOP; do kill -0 $job; done
       until grep -q 'waits for the node' slow.log; do kill -0 $job; sleep 1; done

@@ -79,7 +79,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   test('the action starts a cluster and loads the image', async () => {
     const step = (name: string) =>
-      `GITLAB_CI=true KOBE_KUBERNETES=1.34 KOBE_LOAD=shop:dev node ${ROOT}/action/generated/main.js ${name} /work/job`
+      `GITLAB_CI=true KOBE_KUBERNETES=1.36 KOBE_LOAD=shop:dev node ${ROOT}/action/generated/main.js ${name} /work/job`
     expect(await sh(`${step('lease')}; . job/variables; sh e2e.sh; ${step('post')}`)).toContain('Welcome to the shop')
     expect(await world.inventory()).toBe(foreign)
   })

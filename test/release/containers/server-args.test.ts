@@ -1,10 +1,8 @@
 /** A pool's flags for upstream's programs, and calls from the engine's machine to a worker's pod. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { olderKubernetesMirror } from '../../../scripts/assets/older-kubernetes.ts'
-import { buildInputs } from '../../../scripts/node-image/build-inputs.ts'
+import { kubernetesMirror, mirroredVersions } from '../../../scripts/assets/kubernetes-mirror.ts'
 import { apiServerFlagsOf } from '../../../src/api/api-server-flags.ts'
-import { DEFAULT_KUBERNETES, TESTED_KUBERNETES } from '../../../src/api/kubernetes-versions.ts'
 import type { EngineWorld } from '../../support/harness/engine-world.ts'
 import { startEngineWorld, UP } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'
@@ -14,11 +12,11 @@ const GATE = '--feature-gates=ClusterTrustBundle=true'
 const poolWith = (...serverArgs: string[]): string =>
   JSON.stringify({ kind: 'ClusterPool', spec: { size: 1, maxClusters: 1, cluster: { serverArgs } } })
 
-describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 400_000 }, () => {
+describe.runIf(needs('docker', 'kubernetes-mirror'))('under docker', { timeout: 400_000 }, () => {
   let world: EngineWorld
   const sh = (script: string) => world.sh(script)
   const local = (version: string, job: string) =>
-    world.attempt(`KOBE_KUBERNETES_MIRROR=${olderKubernetesMirror()} \
+    world.attempt(`KOBE_KUBERNETES_MIRROR=${kubernetesMirror()} \
       kobe with-lease --local --kubernetes ${version} --pool-file pool.yaml -- ${job}`)
 
   beforeAll(async () => {
@@ -26,9 +24,8 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
   }, 180_000)
   afterAll(() => world?.[Symbol.asyncDispose]())
 
-  test.each(TESTED_KUBERNETES)("Kobe's list has the flags of kube-apiserver %s", async (version) => {
-    const mirror = version === DEFAULT_KUBERNETES ? `${buildInputs()}/mirror` : olderKubernetesMirror()
-    const help = await ok(`${mirror}/${version}/bin/linux/amd64/kube-apiserver`, ['--help'])
+  test.each(mirroredVersions())("Kobe's list has the flags of kube-apiserver %s", async (version) => {
+    const help = await ok(`${kubernetesMirror()}/${version}/bin/linux/amd64/kube-apiserver`, ['--help'])
     const listed = help.match(/(?<=^ {2}(-\w,| {3}) --)[\w-]+/gm) ?? []
     expect([...apiServerFlagsOf(version), 'help', 'version'].sort()).toEqual(listed.sort())
   })
@@ -38,6 +35,7 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
     const { code, stdout, stderr } = await local('1.29', 'kubectl get --raw /metrics')
     expect(code, stderr).toBe(0)
     expect(stdout).toMatch(/^kubernetes_feature_enabled\{name="ClusterTrustBundle".* 1$/m)
+    expect(stderr.match(/Kubernetes 1.29 has reached its end of life/g)).toHaveLength(1)
     expect(stderr).toMatch(/warning: pool containers: .*ignores --disable in .*ignores --secure-port in/)
   })
 
@@ -49,7 +47,7 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
     ['--audit-policy-file=/absent', /kube-apiserver exited.*\/absent.*check --audit-policy-file in/s],
   ])('a start that %s breaks names the flag', async (flag, message) => {
     world.write('pool.yaml', poolWith(flag))
-    const { code, stderr } = await local('1.34', 'true')
+    const { code, stderr } = await local('default', 'true')
     expect([code, stderr.replace(/\s+/g, ' ')]).toEqual([125, expect.stringMatching(message)])
   })
 
@@ -61,7 +59,7 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
       ]
       world.write('pool.yaml', poolWith(GATE, '--service-node-port-range=8000-8100', ...lists))
       await world.build('shop:dev', 'Welcome')
-      await sh(`${UP} --kubernetes 1.34 --nodes 3 --pool-file pool.yaml
+      await sh(`${UP} --kubernetes default --nodes 3 --pool-file pool.yaml
         kobe lease containers --name dev --kubeconfig ~/.kube/config; kobe load dev --image shop:dev`)
     }, 400_000)
 

@@ -1,7 +1,9 @@
 /** How the guide's commands change on the cluster of KOBE_TEST_CLUSTER, which others may be using. */
+
 import { randomInt } from 'node:crypto'
 import { GIVEN_CLUSTER } from '../../../scripts/cluster/clusters.ts'
 import { NAMESPACE, ownName } from '../../support/harness/given-cluster.ts'
+import { onTestedKubernetes } from '../../support/harness/tested-version.ts'
 
 export const MEMBERS = ownName('kobe-members')
 export const CLIENTS = ownName('default')
@@ -15,7 +17,7 @@ export const PORT = GIVEN_CLUSTER ? randomInt(30_000, 30_085) : 443
 /** Gives a script the namespaces of the test, and keeps it from owning or deleting the CRDs. */
 export function onThisCluster(script: string): string {
   // Nothing enforces NetworkPolicies in a test cluster.
-  const accepting = script.replace('--set vkobe.enabled=true', '$&,vkobe.allowUnisolated=true')
+  const accepting = onTestedKubernetes(script).replace('--set vkobe.enabled=true', '$&,vkobe.allowUnisolated=true')
   if (!GIVEN_CLUSTER) return accepting
   return accepting
     .replaceAll('kobe-system', NAMESPACE)

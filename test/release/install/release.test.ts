@@ -4,6 +4,7 @@ import { copyFileSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Component } from '../../../scripts/bundle/libraries.ts'
+import { buildInputs } from '../../../scripts/node-image/build-inputs.ts'
 import { NODE_IMAGE_FILE } from '../../../src/backends/embedded/container-engine/node-image.ts'
 import { KOBE_VERSION as VERSION } from '../../../src/version.ts'
 import { startEngineWorld } from '../../support/harness/engine-world.ts'
@@ -32,7 +33,11 @@ describe.runIf(needs('kubectl', 'root', 'docker'))('a release', { timeout: TIMEO
   beforeAll(async () => {
     project = createTestKobe()
     folder = join(project.dir, 'release')
-    await ok('npm', ['run', 'release', '--', '--output', folder], { cwd: ROOT, timeoutMs: TIMEOUT_MS })
+    await ok('npm', ['run', 'release', '--', '--output', folder], {
+      cwd: ROOT,
+      env: { ...process.env, KOBE_KUBERNETES_MIRROR: join(buildInputs(), 'mirror') },
+      timeoutMs: TIMEOUT_MS,
+    })
   }, TIMEOUT_MS)
   afterAll(() => project.dispose())
 
@@ -57,7 +62,7 @@ describe.runIf(needs('kubectl', 'root', 'docker'))('a release', { timeout: TIMEO
     expect(files.filter(({ components }) => components[0]?.name === 'node').map(({ name }) => name)).toEqual(ARCHIVES)
     expect(holding('vitest')).toEqual([])
     const ofNode = files.find(({ name }) => name === NODE_IMAGE_FILE)?.components ?? []
-    expect(ofNode.map(({ name }) => name)).toEqual(expect.arrayContaining(['containerd', 'kubernetes-node', 'node']))
+    expect(ofNode.map(({ name }) => name)).toEqual(expect.arrayContaining(['containerd', 'kubernetes', 'node']))
     expect(ofNode.filter(({ licenses }) => !licenses?.length)).toEqual([])
   })
 

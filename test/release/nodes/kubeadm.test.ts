@@ -1,15 +1,15 @@
 /**
  * docs/guides/upgrade-kubeadm.md on a cluster that kubeadm made, with Kobe running inside it. The tests build on each other.
  *
- * etcd is not upgraded, because only 3.4 is packaged. The add-ons CoreDNS and kube-proxy are left out for lack of images.
+ * etcd is not upgraded, because the tests have only one version of it. The add-ons CoreDNS and kube-proxy are left out for lack of images.
  */
+
 import { randomUUID } from 'node:crypto'
 import { copyFileSync, existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { CURRENT, PREVIOUS } from '../../../scripts/assets/control-plane-images.ts'
 import { etcdutlDir } from '../../../scripts/assets/kubeadm.ts'
-import { kubernetesDir } from '../../../scripts/assets/kubernetes.ts'
+import { kubernetesDir, previousKubernetes, testKubernetes } from '../../../scripts/assets/kubernetes.ts'
 import { imageArchive } from '../../../scripts/image/checkout-image.ts'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
@@ -36,11 +36,13 @@ import { startWitnesses } from '../../support/harness/kubeadm/witnesses.ts'
 import { type Block, blocksOf, expectPrinted, readFromRoot } from '../../support/harness/manual.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
 import { shell, shellOk, TOOL_PATH } from '../../support/harness/shell.ts'
+import { blockOnTestedKubernetes, onTestedKubernetes } from '../../support/harness/tested-version.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, ok, ROOT, start } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
 const PATIENCE_MS = 900_000
+const [PREVIOUS, CURRENT] = [previousKubernetes(), testKubernetes()]
 const FAILED = 9
 const PROD = { name: 'prod', namespace: NAMESPACE }
 /** These checks only warn: they are about this machine's kernel, CoreDNS, and a Job that has 15 s on shared cores. */
@@ -49,9 +51,9 @@ const KUBEADM_FLAGS =
 const FOLDERS = ['/etc', '/usr', '/usr/bin', '/lib', '/var', '/root', '/opt', '/home', '/tmp', '/run', '/dev', '']
 
 const blockUnder = (section: string, wanted: string): Block =>
-  blocksOf('docs/guides/upgrade-kubeadm.md').find(
-    ({ heading, language }) => heading === section && language === wanted,
-  )!
+  blocksOf('docs/guides/upgrade-kubeadm.md')
+    .map(blockOnTestedKubernetes)
+    .find(({ heading, language }) => heading === section && language === wanted)!
 
 describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image'))(
   'a kubeadm cluster',
@@ -73,7 +75,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
     const versions = async () => (await client.list(NODES)).items.map(({ status }) => status?.nodeInfo?.kubeletVersion)
     const cordoned = async () => (await client.list(NODES)).items.filter(({ spec }) => spec?.unschedulable)
     const status = async () => (await client.get(MANAGED_CLUSTERS, PROD)).status
-    const upgrade = commandsUnder('upgrade-kubeadm.md', 'Run the upgrade')
+    const upgrade = onTestedKubernetes(commandsUnder('upgrade-kubeadm.md', 'Run the upgrade'))
 
     /** The output is compared at the end, so that a difference does not keep the later steps from running. */
     async function follow(section: string, expectedCode = 0): Promise<string> {
@@ -130,7 +132,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
       expect(Object.entries(capabilities).filter(([, bit]) => (BigInt(`0x${bounds}`) >> bit) & 1n)).toEqual([])
     })
 
-    test('kubeadm makes it with 1.33, and Kobe is installed in it', async () => {
+    test(`kubeadm makes it with ${PREVIOUS}, and Kobe is installed in it`, async () => {
       const loads = WORKERS.map((node) => machines.importImage(node, imageArchive()))
       const [made] = await Promise.all([makeCluster(machines), ...loads])
       kubeconfig = made.kubeconfig
@@ -138,7 +140,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
       const address = ['service.type=NodePort', `publicUrl=https://${machines.addressOf('node1')}:30443`]
       await deployChart(kubeconfig, 'rbac.nodes=true', 'rbac.reboot=true', 'members.enabled=false', ...address)
       await made.joinAll()
-      expect(await versions()).toEqual(ALL_NODES.map(() => `v${PREVIOUS}`))
+      expect(await versions()).toEqual(ALL_NODES.map(() => PREVIOUS))
       witnesses = cleanup.adopt(await startWitnesses(machines, kubeconfig, client), (it) => it.stop())
       await shellOk(kobe, commandsUnder('helm.md', '3. Connect the CLI'), { KUBECONFIG: kubeconfig })
       await kubectl(kubeconfig, ['-n', NAMESPACE, 'rollout', 'status', 'deployment/kobe', '--timeout=3m'], {
@@ -185,7 +187,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
         return now?.operation === undefined && now
       })
       expect(released).toMatchObject({ state: 'Alert', lastError: expect.stringMatching(cause) })
-      expect(await versions()).toEqual(ALL_NODES.map((node) => `v${node === 'node1' ? CURRENT : PREVIOUS}`))
+      expect(await versions()).toEqual(ALL_NODES.map((node) => (node === 'node1' ? CURRENT : PREVIOUS)))
       expect(await cordoned()).toEqual([])
       firstOperation = released.lastOperation!.name
     })
@@ -209,13 +211,13 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
       expect(await cordoned()).toEqual([])
     })
 
-    test('every API server and every kubelet reports 1.34', async () => {
-      expect(await versions()).toEqual(ALL_NODES.map(() => `v${CURRENT}`))
+    test(`every API server and every kubelet reports ${CURRENT}`, async () => {
+      expect(await versions()).toEqual(ALL_NODES.map(() => CURRENT))
       await follow('Check that it worked')
       for (const node of CONTROL_NODES) {
         const server = `--server=https://${machines.addressOf(node)}:6443`
         expect(await machines.sh(node, '"$(command -v kubelet).old" --version')).toContain(PREVIOUS)
-        expect(JSON.parse(await kubectl(kubeconfig, [server, 'get', '--raw=/version'])).gitVersion).toBe(`v${CURRENT}`)
+        expect(JSON.parse(await kubectl(kubeconfig, [server, 'get', '--raw=/version'])).gitVersion).toBe(CURRENT)
       }
     })
 

@@ -22,7 +22,7 @@ describe.runIf(needs('docker', 'own-network', 'virtual-machine', 'vm-docker'))(
     const sh = (script: string) =>
       machine.shell(`cd /work; export PATH=/work/bin:$PATH KOBE_KUBERNETES_MIRROR=/no-mirror\n${script}`)
     const job = (flags: string, script: string) =>
-      sh(`kobe with-lease --local --kubernetes 1.34 ${flags} --load shop:dev -- sh -ec '${script}'`)
+      sh(`kobe with-lease --local --kubernetes default ${flags} --load shop:dev -- sh -ec '${script}'`)
 
     beforeAll(async () => {
       const { path } = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'kobe-vm-')))

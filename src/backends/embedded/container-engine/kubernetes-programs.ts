@@ -1,8 +1,8 @@
 /** Downloads the Kubernetes binaries for the node image, from the official releases or from a mirror with the same layout. */
 import { existsSync } from 'node:fs'
-import { chmod, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { chmod, mkdir, mkdtempDisposable, symlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { processEnv } from '../../../config.ts'
 import { moveIntoPlace } from '../../../net/write-file.ts'
@@ -33,21 +33,25 @@ export async function providePrograms(folder: string, build: Build, work: Work):
  * @throws EngineError if the download fails.
  */
 async function provideProgram(program: string, build: Build, work: Work): Promise<string> {
-  const { KOBE_KUBERNETES_MIRROR, XDG_CACHE_HOME } = processEnv()
-  const name = releasePath(program, build)
-  const cached = resolve(XDG_CACHE_HOME || join(homedir(), '.cache'), 'kobe', 'kubernetes', name)
+  const cache = processEnv()['XDG_CACHE_HOME'] || join(homedir(), '.cache')
+  const cached = resolve(cache, 'kobe', 'kubernetes', releasePath(program, build))
   if (existsSync(cached)) return cached
-  const fix = `check that Kubernetes ${build.version} exists, or set KOBE_KUBERNETES_MIRROR to a folder or base URL that has ${name} and its .sha256`
-  const file = { source: KOBE_KUBERNETES_MIRROR || OFFICIAL_RELEASES, name, fix }
-  const sha256 = (await text(readRemote({ ...file, name: `${name}.sha256` }, work.signal))).trim().slice(0, 64)
   await mkdir(dirname(cached), { recursive: true })
-  const partial = join(await mkdtemp(`${cached}-`), program)
-  try {
-    await fetchChecked({ ...file, sha256, title: `${program} ${build.version}` }, partial, work)
-    await chmod(partial, 0o755)
-    await moveIntoPlace(partial, cached)
-  } finally {
-    await rm(dirname(partial), { recursive: true, force: true })
-  }
+  await using partial = await mkdtempDisposable(`${cached}-`)
+  await downloadProgram(join(partial.path, program), build, work)
+  await moveIntoPlace(join(partial.path, program), cached)
   return cached
+}
+
+/**
+ * Downloads the binary that has the name of `path`, and verifies its checksum.
+ * @throws EngineError if the download fails.
+ */
+export async function downloadProgram(path: string, build: Build, work: Work): Promise<void> {
+  const name = releasePath(basename(path), build)
+  const fix = `check that Kubernetes ${build.version} exists, or set KOBE_KUBERNETES_MIRROR to a folder or base URL that has ${name} and its .sha256`
+  const file = { source: processEnv()['KOBE_KUBERNETES_MIRROR'] || OFFICIAL_RELEASES, name, fix }
+  const sha256 = (await text(readRemote({ ...file, name: `${name}.sha256` }, work.signal))).trim().slice(0, 64)
+  await fetchChecked({ ...file, sha256, title: `${basename(path)} ${build.version}` }, path, work)
+  await chmod(path, 0o755)
 }

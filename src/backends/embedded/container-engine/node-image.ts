@@ -32,8 +32,11 @@ const HOW_TO_GET = `set KOBE_RELEASE to the folder or base URL of the release th
  * Returns the name of the node image. Its tag contains a digest of the build's inputs and is part of the spec hash, so
  * rebuilding from the same inputs does not replace any pool's members.
  */
-export function nodeImageName(base: string | undefined = processEnv()['KOBE_NODE_BASE']): string {
-  const inputs = [...RECIPE.map((name) => readFileSync(join(RECIPE_FOLDER, name), 'utf8')), DEFAULT_KUBERNETES, base]
+export function nodeImageName(
+  base: string | undefined = processEnv()['KOBE_NODE_BASE'],
+  kubernetes = DEFAULT_KUBERNETES,
+): string {
+  const inputs = [...RECIPE.map((name) => readFileSync(join(RECIPE_FOLDER, name), 'utf8')), kubernetes, base]
   return `localhost/kobe-node:${KOBE_VERSION}-${hash('sha256', inputs.join()).slice(0, 12)}`
 }
 

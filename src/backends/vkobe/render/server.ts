@@ -3,7 +3,9 @@
  * server are sidecars, which start first and in order, and stop last. If they were ordinary containers, the controller
  * manager would start before they answer, and exit. The embedded control plane runs in the syncer's process instead.
  */
+
 import { quantityOf } from '../../../api/quantity.ts'
+import { vkobeVersionOf } from '../../../api/v1alpha1/member-version.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { SERVER_FILES, type ServerSettings } from '../../../core/sync/server-settings.ts'
 import type { SyncerSettings } from '../../../core/sync/settings.ts'
@@ -18,7 +20,7 @@ import {
   selectorOf,
 } from '../../parts/render/manifest.ts'
 import { ARCH_LABEL, serverPlacement } from '../../parts/render/placement.ts'
-import { releaseOf, versionOf } from '../versions.ts'
+import { releaseOf } from '../versions.ts'
 import {
   apiServerCommand,
   controllerManagerCommand,
@@ -159,7 +161,7 @@ const containerOf = (input: VkobeInput, program: Program): Block => ({
 })
 
 function upstream(input: VkobeInput, name: string, command: readonly string[]): Program['container'] {
-  const { version } = versionOf(input.backend, input.cluster)
+  const { version } = vkobeVersionOf(input.backend, input.cluster)
   // An unknown version is used as the tag unchanged. Such a pool creates no members, but its spec hash must still be computed.
   const tag = releaseOf(version)?.[name === 'etcd' ? 'etcd' : 'kubernetes'] ?? version
   return { name, image: `${settingsOf(input).imageRepository}/${name}:${tag}`, command }
@@ -261,7 +263,7 @@ function embeddedControlPlane(input: VkobeInput): Program {
 
 function serverSettings(input: VkobeInput): ServerSettings {
   const { proxyPort: port, storeLimit } = settingsOf(input)
-  const { version } = versionOf(input.backend, input.cluster)
+  const { version } = vkobeVersionOf(input.backend, input.cluster)
   // Writes are made durable only with a volume claim, because without one the data is lost with the pod anyway.
   const store = { path: `${EMBEDDED_DATA_DIR}/store.db`, limitBytes: quantityOf(storeLimit), durable: usesClaim(input) }
   const { serviceCidrs } = input

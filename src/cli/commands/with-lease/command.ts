@@ -48,7 +48,7 @@ export const withLeaseCommand = defineCommand({
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
     ['kobe with-lease --local -- kubectl get nodes', 'without a running Kobe'],
     ['kobe with-lease --local -- helm install shop ./shop --wait', 'test a chart'],
-    ['kobe with-lease --local --kubernetes 1.34 --load shop:dev -- make e2e', 'run an image that you have built'],
+    ['kobe with-lease --local --kubernetes 1.36 --load shop:dev -- make e2e', 'run an image that you have built'],
     [
       "kobe with-lease ci-small --ttl 30m -- sh -c 'kubectl apply -f . && ./test.sh'",
       'several commands, with a 30 minute TTL',

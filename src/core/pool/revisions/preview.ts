@@ -7,8 +7,8 @@ import { hasFallback, holdsForAddons } from '../addon-workloads.ts'
 import type { PoolFacts } from '../facts.ts'
 import { gatherFacts } from '../gather-facts.ts'
 import { ignoredSettings } from '../ignored-settings.ts'
+import { newPoolWarnings } from '../new-pool-warnings.ts'
 import type { KnownHash, PoolObserved } from '../observed.ts'
-import { riskyDefaults } from '../risky-defaults.ts'
 import { describeSchedule } from '../schedule.ts'
 import { changedPaths } from '../spec-change.ts'
 import { whyFloorUnreachable } from '../unreachable-floor.ts'
@@ -43,7 +43,14 @@ export function previewEdit(before: PoolObserved | undefined, after: PoolObserve
     return { ...NO_ROLL, problem: unsupportedMessage(pool.spec.backend.type, facts.unsupported) }
   const preview =
     before === undefined
-      ? { ...NO_ROLL, notes: ['the pool is new', ...sizingNotes(undefined, facts), ...riskyDefaults(pool.spec)] }
+      ? {
+          ...NO_ROLL,
+          notes: [
+            'the pool is new',
+            ...sizingNotes(undefined, facts),
+            ...newPoolWarnings(pool).map(({ message }) => message),
+          ],
+        }
       : previewChange(before, facts, specHash)
   const ignored = ignoredSettings(facts)?.message
   return ignored !== undefined && preview.notes.includes(ignored) ? { ...preview, warnings: [ignored] } : preview

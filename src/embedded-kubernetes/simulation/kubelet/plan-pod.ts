@@ -174,9 +174,9 @@ function start(situation: Situation, restartCount: number): Plan {
   const lastTerminated = pod.status?.containerStatuses?.[0]?.state?.terminated
   const lastState = lastTerminated === undefined ? {} : { lastState: { terminated: lastTerminated } }
   const ready = script.readyDelayMs === 0 && !script.neverReady
-  const notes = pod.spec.containers.map((container): Note => {
-    return { type: 'Normal', reason: 'Started', message: `Started container ${container.name}` }
-  })
+  const notes = pod.spec.containers.map(
+    (): Note => ({ type: 'Normal', reason: 'Started', message: 'Container started' }),
+  )
   const stops = blocking(situation)
   const warnings = (situation.obstacles ?? []).map(
     (one): Note =>

@@ -27,7 +27,7 @@ export function podTests(world: () => VkobeWorld, controlPlane: ControlPlane): v
       expect((await space.hostCopy(VOLUME_CLAIMS, 'data-db-0'))?.spec.volumeName).toBe(space.name)
       await space.kubectl(['delete', 'pod/db-0'])
       await expect.poll(() => space.exec('db-0', 'cat', '/data/starts'), POLL).toBe('db-0\ndb-0')
-      await space.untilEvent('db-0', /Started: Started container/)
+      await space.untilEvent('db-0', /Started: (Started container|Container started)/)
     })
 
     it('a pod sees its own name and labels, gets its grace period, and can be debugged', async () => {

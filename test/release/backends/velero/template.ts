@@ -1,4 +1,5 @@
 /** What the pools of the suite install. */
+import { testKubernetes } from '../../../../scripts/assets/kubernetes.ts'
 import { KOBE_IMAGE } from '../../../../scripts/image/checkout-image.ts'
 import { bootstrapCommand } from '../../../support/fixtures/bootstrap-script.ts'
 import { NAMESPACE } from '../../../support/harness/given-cluster.ts'
@@ -118,7 +119,7 @@ const CONTROLLERS = ['deployment', 'replicaset']
 
 function templateOf(type: string, ofK3s: typeof k3sTemplate): object {
   if (type === 'vkobe')
-    return { backend: { type, vkobe: { kcm: { controllers: CONTROLLERS } } }, cluster: { version: '1.34' } }
+    return { backend: { type, vkobe: { kcm: { controllers: CONTROLLERS } } }, cluster: { version: testKubernetes() } }
   const { k3s, cluster } = ofK3s()
   return { backend: { type, k3s }, cluster }
 }

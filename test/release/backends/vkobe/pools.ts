@@ -2,7 +2,8 @@
 
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { kubernetesDir } from '../../../../scripts/assets/kubernetes.ts'
+import { kubernetesDir, previousKubernetes, testKubernetes } from '../../../../scripts/assets/kubernetes.ts'
+import { minorOf } from '../../../../src/api/kubernetes-versions.ts'
 import { CLUSTER_LEASES, KOBE_STORES } from '../../../../src/api/v1alpha1/resources.ts'
 import { storePrefixOf } from '../../../../src/backends/vkobe/render/input.ts'
 import { CHART, helm } from '../../../support/harness/helm.ts'
@@ -136,19 +137,20 @@ export function poolTests(world: () => VkobeWorld, ownsNodes: boolean): void {
       return names().join()
     }
 
-    test('from 1.33 to 1.34', async () => {
-      await world().makePool('rolled', { vkobe: LIGHT, cluster: { version: '1.33' } })
+    test('from the previous minor version', async () => {
+      const [before, after] = [previousKubernetes(), testKubernetes()]
+      await world().makePool('rolled', { vkobe: LIGHT, cluster: { version: minorOf(before) } })
       const old = await world().lease('rolled', '--diagnostics')
-      expect(await serverVersion(old)).toMatch(/^v1\.33\.4/)
+      expect(await serverVersion(old)).toContain(before)
       const idle = await idleAfter(old.cluster_name)
-      await world().patchPool('rolled', { cluster: { version: '1.34' } })
+      await world().patchPool('rolled', { cluster: { version: minorOf(after) } })
       await idleAfter(idle)
-      expect(await serverVersion(old)).toMatch(/^v1\.33\.4/)
+      expect(await serverVersion(old)).toContain(before)
       await old.kubectl(['create', 'deployment', 'evidence', '--image=registry.k8s.io/pause:3.10'])
       await world().kobe.cliOk('release', old.id)
       await eventually('the diagnostics are stored', STEP_MS, () => world().kobe.cliOk('diagnostics', old.id))
       const current = await world().lease('rolled')
-      expect(await serverVersion(current)).toMatch(/^v1\.34\.3/)
+      expect(await serverVersion(current)).toContain(after)
       await world().kobe.cliOk('release', current.id)
     })
 

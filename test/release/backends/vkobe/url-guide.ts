@@ -1,4 +1,5 @@
 /** What the tests of the guides to URLs share. Traefik listens on loopback, with a certificate that nobody trusts. */
+
 import { once } from 'node:events'
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { get } from 'node:https'
@@ -10,6 +11,7 @@ import { parse } from 'yaml'
 import { blocksOf, expectPrinted } from '../../../support/harness/manual.ts'
 import { machineAddress } from '../../../support/harness/real-cluster.ts'
 import { shellOk } from '../../../support/harness/shell.ts'
+import { blockOnTestedKubernetes } from '../../../support/harness/tested-version.ts'
 import type { VkobeWorld } from '../../../support/harness/vkobe/world.ts'
 import { kubectl, ROOT } from '../../../support/run.ts'
 
@@ -34,7 +36,9 @@ export async function open(url: string): Promise<string> {
 }
 
 const blocksUnder = (page: string, section: string, wanted: string) =>
-  blocksOf(page).filter(({ heading, language }) => heading === section && language === wanted)
+  blocksOf(page)
+    .filter(({ heading, language }) => heading === section && language === wanted)
+    .map(blockOnTestedKubernetes)
 
 export const fileUnder = (page: string, section: string) =>
   parse(blocksUnder(page, section, 'yaml')[0]!.lines.join('\n'))

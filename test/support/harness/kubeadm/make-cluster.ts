@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
-import { PREVIOUS } from '../../../../scripts/assets/control-plane-images.ts'
-import { ETCD_TAG } from '../../../../scripts/assets/kubeadm.ts'
+import { etcdTag } from '../../../../scripts/assets/kubeadm.ts'
+import { previousKubernetes } from '../../../../scripts/assets/kubernetes.ts'
 import { kubectl } from '../../run.ts'
 import { ALL_NODES, CONTROL_NODES, type KubeadmMachines, WORKERS } from './machines.ts'
 
@@ -31,13 +31,13 @@ const ETCD_PROBES = {
 const clusterConfiguration = (net: string) => ({
   apiVersion,
   kind: 'ClusterConfiguration',
-  kubernetesVersion: `v${PREVIOUS}`,
+  kubernetesVersion: previousKubernetes(),
   controlPlaneEndpoint: `${net}.0.2:6443`,
   networking: { serviceSubnet: `${net}.255.0/24` },
   encryptionAlgorithm: 'ECDSA-P256',
   // Five nodes share few cores, and a member that waits for one has not failed.
   etcd: {
-    local: { imageTag: ETCD_TAG, extraArgs: extraArgs({ 'heartbeat-interval': '250', 'election-timeout': '2500' }) },
+    local: { imageTag: etcdTag(), extraArgs: extraArgs({ 'heartbeat-interval': '250', 'election-timeout': '2500' }) },
   },
   // Otherwise an API server waits for its watches until it is killed.
   apiServer: { extraArgs: extraArgs({ 'shutdown-watch-termination-grace-period': '2s' }) },
@@ -50,6 +50,7 @@ const KUBELET = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',
   cgroupDriver: 'cgroupfs',
+  failCgroupV1: false,
   failSwapOn: false,
   oomScoreAdj: 0,
   syncFrequency: '15s',

@@ -2,7 +2,9 @@
  * Kobe installed by its chart with `vkobe.enabled`, on a real cluster, in a namespace that enforces `restricted`. The chart's
  * cluster roles have fixed names, so a given cluster must have no other release of it.
  */
+
 import { dirname, join } from 'node:path'
+import { testKubernetes } from '../../../../scripts/assets/kubernetes.ts'
 import { GIVEN_CLUSTER } from '../../../../scripts/cluster/clusters.ts'
 import { NAMESPACES, SECRETS } from '../../../../src/api/builtin/core.ts'
 import type { ClusterInstance } from '../../../../src/api/v1alpha1/cluster-instance.ts'
@@ -33,7 +35,7 @@ export const CONTROL_PLANES = ['upstream', 'embedded'] as const
 export type ControlPlane = (typeof CONTROL_PLANES)[number]
 
 /** The release that members of each control plane have in tests. */
-export const VERSIONS = { upstream: 'v1.34.3', embedded: 'v1.36.3' }
+export const VERSIONS = { upstream: testKubernetes(), embedded: 'v1.36.3' }
 
 /** Members are created only when a lease asks, because each start keeps a core busy for a while. */
 export const ON_DEMAND = { scaling: { minReady: 0, maxClusters: 1, queueTimeout: '10m' } }
