@@ -81,10 +81,10 @@ export class RunNotifier {
   ): Promise<FailedReceiver[]> {
     const { clock } = this.#options
     const operation = this.#withPurpose({ name: run, uid: this.#operation?.metadata.uid ?? randomUUID() })
-    const { gaps } = reportOf('', clock.now(), this.#operation?.status)
+    const report = reportOf(message, clock.now(), this.#operation?.status)
     const event = verdict === 'Aborted' ? 'Cancelled' : verdict
     const unblocked = { event: 'Unblocked', reason: NodeReason.Healthy, message: 'its work goes on' } as const
-    const last = [...(endsBlock ? [unblocked] : []), { event, reason, message, remedy, urgent, gaps } as const]
+    const last = [...(endsBlock ? [unblocked] : []), { event, reason, remedy, urgent, ...report } as const]
     if (hasCordons) this.#receivers = this.#receivers.filter(({ isHeartbeat }) => !isHeartbeat)
     if (isIdle)
       this.#receivers = this.#receivers.map((one) =>
@@ -118,7 +118,8 @@ export class RunNotifier {
     const { clock, caller } = this.#options
     const cluster = { namespace: RUN_OBJECT.namespace, ...this.#options.cluster, formerUids: this.#options.formerUids }
     const { id } = notification
-    const endpointOf = async () => (receiver as RunReceiver).endpoint
+    const { endpoint, isHeartbeat } = receiver as RunReceiver
+    const endpointOf = async () => ({ ...endpoint, isHeartbeat })
     const deps = { clock, request: caller.virtual?.request, proxyFor: environmentProxy, endpointOf }
     this.#attempts.set(receiver.name, { id })
     const sending = sendNotification(deps, cluster, { receiver, notification }, new AbortController().signal).then(

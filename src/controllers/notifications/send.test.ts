@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
+import { startScriptedServer } from '../../../test/support/fakes/scripted-server.ts'
 import type { OutsideResponse } from '../../net/request.ts'
 import { sendNotification } from './send.ts'
 
@@ -18,4 +19,26 @@ test.each([
   const send = { receiver: { name: 'one', type }, notification }
   const cluster = { namespace: 'default', name: 'prod', uid: 'uid' }
   expect(await sendNotification(deps, cluster, send, new AbortController().signal)).toMatchObject({ state, error })
+})
+
+test.each([
+  ['a heartbeat', true, 'sent', ['POST', 'GET']],
+  ['a webhook', false, 'failed', ['POST']],
+])('%s whose address takes only GET', async (_what, isHeartbeat, state, methods) => {
+  await using server = await startScriptedServer(({ method }, response) =>
+    response.writeHead(method === 'GET' ? 200 : 404).end(),
+  )
+  const endpoint = {
+    url: new URL(server.url),
+    routingKey: undefined,
+    signingKeys: undefined,
+    ca: undefined,
+    isHeartbeat,
+  }
+  const deps = { clock: new FakeClock(), endpointOf: async () => endpoint, proxyFor: () => undefined }
+  const notification = { id: '1', event: 'Succeeded', time: '', reason: 'Succeeded', message: '' } as const
+  const send = { receiver: { name: 'one', type: 'webhook' }, notification } as const
+  const cluster = { namespace: 'default', name: 'prod', uid: 'uid' }
+  expect(await sendNotification(deps, cluster, send, new AbortController().signal)).toMatchObject({ state })
+  expect(server.requests.map(({ method }) => method)).toEqual(methods)
 })

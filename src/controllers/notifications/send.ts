@@ -12,7 +12,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { retryAfterSeconds } from '../../kube/client/http-request.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { readClusterSecret, UnusableSecret } from '../../kube/cluster-secret.ts'
-import { type OutsideResponse, RequestError, request } from '../../net/request.ts'
+import { type OutsideResponse, RequestError, type RequestOptions, request } from '../../net/request.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 
 export interface SendDeps {
@@ -28,6 +28,8 @@ export interface Endpoint {
   readonly routingKey: string | undefined
   readonly signingKeys: readonly string[] | undefined
   readonly ca: string | undefined
+  /** Only the call matters, and not its body. */
+  readonly isHeartbeat?: boolean | undefined
 }
 
 const TIMEOUT_SECONDS = 15
@@ -37,6 +39,8 @@ const MAX_RESPONSE_BYTES = 2 ** 20
  * because the configuration can still be fixed.
  */
 const REJECTIONS = [400, 413, 422]
+/** The answers of a heartbeat service that takes only GET, such as Uptime Kuma 1. */
+const TAKES_NO_POST = [404, 405]
 
 /** Sends a notification to its receiver. It never throws: a failure is returned as the result. */
 export async function sendNotification(
@@ -47,18 +51,13 @@ export async function sendNotification(
 ): Promise<SendResult> {
   const timeout = AbortSignal.timeout(TIMEOUT_SECONDS * 1000)
   try {
-    const { url, routingKey, signingKeys, ca } = await deps.endpointOf(receiver)
+    const endpoint = await deps.endpointOf(receiver)
+    const { routingKey, signingKeys } = endpoint
     for (const payload of payloadsFor(receiver, cluster, notification)) {
       const body = JSON.stringify({ ...payload, routing_key: routingKey })
       const signature = signingKeys && signatureHeaders(signingKeys, notification.id, deps.clock.now(), body)
-      const response = await (deps.request ?? request)(url.href, {
-        body,
-        headers: { 'content-type': 'application/json', ...signature },
-        signal: AbortSignal.any([stop, timeout]),
-        maxResponseBytes: MAX_RESPONSE_BYTES,
-        proxy: deps.proxyFor(url),
-        ca,
-      })
+      const headers = { 'content-type': 'application/json', ...signature }
+      const response = await call(deps, endpoint, { body, headers, signal: AbortSignal.any([stop, timeout]) })
       if (response.status >= 300) return failureOf(receiver, response)
     }
     return { state: 'sent' }
@@ -67,6 +66,16 @@ export async function sendNotification(
     if (error instanceof RequestError) return { state: 'failed', error: `no answer (${error.message})` }
     return { state: 'failed', error: errorMessage(error) }
   }
+}
+
+async function call(
+  { request: send = request, proxyFor }: SendDeps,
+  { url, ca, isHeartbeat }: Endpoint,
+  { signal, ...content }: Pick<RequestOptions, 'body' | 'headers' | 'signal'>,
+): Promise<OutsideResponse> {
+  const options = { signal, ca, proxy: proxyFor(url), maxResponseBytes: MAX_RESPONSE_BYTES }
+  const response = await send(url.href, { ...options, ...content })
+  return isHeartbeat && TAKES_NO_POST.includes(response.status) ? await send(url.href, options) : response
 }
 
 function failureOf({ type }: Receiver, { status, headers }: OutsideResponse): SendResult {

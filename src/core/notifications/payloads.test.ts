@@ -38,3 +38,17 @@ test('the remedy of a failure reaches a person, however long the message is', ()
   expect(sentTo('pagerDuty')).toMatchObject([{ payload: { summary: text } }])
   expect(sentTo('pagerDuty')).toMatchObject([{ payload: { summary: expect.stringMatching(/^.{1024}$/) } }])
 })
+
+test("a user's text neither mentions anybody nor hides a link, in Slack or in Mattermost", () => {
+  const message = '@channel _@all <!here> [docs](https://example.com) root@node'
+  const frozen = { id: '', event: 'Frozen', time: '', reason: 'Frozen', message } as const
+  expect(payloadsFor({ name: 'one', type: 'slack' }, { namespace: 'n', name: 'prod', uid: 'u' }, frozen)).toMatchObject(
+    [
+      {
+        text: expect.stringContaining(
+          '@\u200bchannel _@\u200ball &lt;!here&gt; [docs]\u200b(https://example.com) root@node',
+        ),
+      },
+    ],
+  )
+})

@@ -110,10 +110,15 @@ function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = 
 
 /**
  * Escapes Slack's control characters. Otherwise user-supplied text, such as a freeze reason, could mention a whole
- * channel or disguise a link.
+ * channel or disguise a link. Mattermost takes the same requests, and ignores `mrkdwn`, so a zero-width space breaks up its
+ * mentions and its links.
  */
 const escapeSlack = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
+  text
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;')
+    .replace(/(?<![A-Za-z\d])@(?=\w)|\](?=\()/g, '$&\u200b')
 
 const isInformational = (event: NotificationEvent): boolean =>
   ![...NEEDS_A_PERSON, ...RESOLVES, ...ABOUT_THE_CLUSTER, ...ABOUT_DUE_WORK].includes(event)
