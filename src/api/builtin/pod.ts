@@ -25,7 +25,10 @@ export type TrimmedContainer = Pick<Container, 'image' | 'restartPolicy' | 'reso
   readonly ports?: readonly Partial<ContainerPort>[]
 }
 
-export type TrimmedPodSpec = Trimmed<PodSpec, 'containers' | 'initContainers', TrimmedContainer>
+export type TrimmedPodSpec = Trimmed<PodSpec, 'containers' | 'initContainers', TrimmedContainer> & {
+  /** Since Kubernetes 1.37, these controllers may move a pod in their own way, if it is asked to leave with an EvictionRequest. */
+  readonly evictionResponders?: readonly { readonly name: string }[]
+}
 
 /** A pod as a memory-saving cache stores it, without the fields that drains and placement never read, such as container commands. */
 export interface TrimmedPod extends KubeObject {

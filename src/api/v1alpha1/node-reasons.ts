@@ -89,7 +89,7 @@ export const NodeReason = {
   Uncordoning: 'Uncordoning',
   /** A machine has failed with its new settings, such as a new size, so Kobe gives it the previous ones back. The message has the cause. */
   Restoring: 'Restoring',
-  /** Someone else cordoned the node, so it stays cordoned. */
+  /** Someone else cordoned the node, so it stays cordoned, or has announced work on it with a condition. */
   ForeignCordon: 'ForeignCordon',
   /** Someone uncordoned the node before its change was finished, so Kobe cordons it again. */
   CordonLost: 'CordonLost',

@@ -72,6 +72,8 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     priority: true,
     preemptionPolicy: true,
     resourceClaims: {},
+    schedulingGroup: true,
+    evictionResponders: { name: true },
     // These fields are needed to evaluate ResourceQuotas and Pod Security admission.
     ...each(['serviceAccountName', 'activeDeadlineSeconds', 'securityContext', 'os']),
     ...each(['hostNetwork', 'hostPID', 'hostIPC', 'hostUsers']),

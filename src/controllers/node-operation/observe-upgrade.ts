@@ -3,6 +3,7 @@
  * versions that the target version removes.
  */
 
+import { PODS } from '../../api/builtin/pod.ts'
 import { isControlNode } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
@@ -31,13 +32,31 @@ export async function observeUpgrade(
   const isChecked = !allowRemovedApis && raisesControlPlaneMinor(facts.members, version)
   try {
     const server = await session.client.raw('GET', '/version')
-    const serverVersion = isRecord(server) ? String(server['gitVersion']) : ''
+    const { gitVersion = '', emulationMinor } = isRecord(server) ? server : {}
+    const serverVersion = String(gitVersion)
+    const emulated = Number.parseInt(String(emulationMinor), 10)
+    const isEmulating = emulated < (parseVersion(serverVersion)?.minor ?? 0)
+    const emulatedMinor = isEmulating ? emulated : await pinnedMinor(session.client)
     const uses = isChecked ? await findRemovedApiUses(session.client, version) : { removedApiUses: [] }
-    return { upgrade: { serverVersion, ungroupedNodes, ...uses } }
+    return { upgrade: { serverVersion, emulatedMinor, ungroupedNodes, ...uses } }
   } catch (error) {
     if (isKubeError(error)) return { upgradeError: `the upgrade checks could not read the cluster: ${error.message}` }
     throw error
   }
+}
+
+/** `/version` does not show that a server is pinned to the version of its own program, so the flag is read from its static pod. */
+async function pinnedMinor(client: KubeClient): Promise<number | undefined> {
+  const { items } = await client.list(PODS, { namespace: 'kube-system', labelSelector: 'component=kube-apiserver' })
+  const words = items.flatMap(({ spec }) =>
+    spec.containers.flatMap(({ command = [], args = [] }) => [...command, ...args]),
+  )
+  const minors = words
+    .join(' ')
+    .matchAll(/--emulated-version[= ](?:\S*kube=)?v?1\.(\d+)/g)
+    .map(([, minor]) => Number(minor))
+    .toArray()
+  return minors.length > 0 ? Math.min(...minors) : undefined
 }
 
 async function findRemovedApiUses(

@@ -2,6 +2,8 @@
 export interface UpgradeFacts {
   /** The version of the API server that responded. */
   readonly serverVersion: string
+  /** The minor version that an API server is set to emulate, which it keeps when its program is upgraded. */
+  readonly emulatedMinor?: number | undefined
   /** The nodes that belong to no node group. They are not upgraded, but the version skew policy applies to them. */
   readonly ungroupedNodes: readonly NodeVersion[]
   /** A description of each object that is written in an API version that the target release does not serve. */

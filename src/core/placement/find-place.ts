@@ -131,6 +131,8 @@ function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Searc
 export function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
+  if (pod.spec?.schedulingGroup !== undefined)
+    return 'it is scheduled together with the other pods of its scheduling group'
   if (isPlacedByKueue(pod)) return 'Kueue chooses its nodes'
   if (lacksNamespaces(pod, snapshot))
     return 'its place depends on a namespace selector, and namespaces could not be listed'

@@ -4,6 +4,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
+import { needsPlaceIn } from '../../drain/filters.ts'
 import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
 import { ownerName } from '../../drain/pod.ts'
 import type { Note } from '../../plan.ts'
@@ -22,7 +23,7 @@ import { describeLedger } from '../state/ledger.ts'
 import { describeUnreported, largerDisk, settingsDrift } from '../state/out-of-date.ts'
 import { overrideNotes } from '../state/overrides.ts'
 import { named } from '../state/problem.ts'
-import { isRunning, isStopped, nodeTimeoutMs, type RunFacts, wantedOf } from '../state/run-facts.ts'
+import { isRunning, isStopped, nodeTimeoutMs, podsOn, type RunFacts, wantedOf } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, hasForeignCordon, note } from '../state/step.ts'
 import {
   describeNodeTimeout,
@@ -48,6 +49,8 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...unreportedNotes(facts),
     ...inheritanceNotes(facts, planned),
     ...needNotes(facts, planned),
+    ...responderNotes(facts, planned),
+    ...lifecycleNotes(planned),
     ...jobCheckNotes(observed.cluster),
     ...(batches.length === 0 ? [] : cappedDrainNotes(facts)),
     ...(batches.length === 0 ? [] : hooksOf(facts)).map(({ name, when }) =>
@@ -156,6 +159,29 @@ function needNotes(facts: RunFacts, planned: readonly ClusterNode[]): Note[] {
   const listed = (names: string[]): string => someOf([...new Set(names)])
   const message = `the new nodes must come with ${listed(needs.map(({ what }) => what))}, which Kobe does not copy: ${listed(needs.map(({ pod }) => ownerName(pod)))} may have no place otherwise`
   return needs.length === 0 ? [] : [note(NodeReason.NoRoom, message, 'Warning')]
+}
+
+function responderNotes(facts: RunFacts, planned: readonly ClusterNode[]): Note[] {
+  const { scheduling } = facts.observed
+  const pods = planned
+    .flatMap(({ name }) => podsOn(facts, name))
+    .filter((pod) => pod.spec?.evictionResponders?.length && scheduling && needsPlaceIn(scheduling, pod))
+  const responders = pods.flatMap(({ spec }) => spec?.evictionResponders?.map(({ name }) => name) ?? [])
+  const message = `Kobe evicts the pods of ${someOf([...new Set(pods.map(ownerName))])} without asking their eviction responders (${someOf([...new Set(responders)])}): to move such a pod in their way, create an EvictionRequest for it first`
+  return pods.length === 0 ? [] : [note(NodeReason.Unsupported, message, 'Warning')]
+}
+
+/** Since Kubernetes 1.37, an administrator or a tool such as `kubectl drain` can announce its work on a node with these conditions. */
+const WORK_CONDITIONS = ['DrainInProgress', 'MaintenanceInProgress']
+
+function lifecycleNotes(planned: readonly ClusterNode[]): Note[] {
+  return WORK_CONDITIONS.flatMap((condition) => {
+    const busy = planned.filter(({ node }) =>
+      node?.conditions?.some(({ type, status }) => type === condition && status === 'True'),
+    )
+    const message = `the condition ${condition} says that somebody else is working on ${named(busy)}: ask them before you go on, or leave such nodes out`
+    return busy.length === 0 ? [] : [note(NodeReason.ForeignCordon, message, 'Warning')]
+  })
 }
 
 function imageNotes(facts: RunFacts): Note[] {

@@ -170,3 +170,21 @@ test('a prediction that reaches its limit of pods still has every batch, and say
   expect(batches.map(({ placements }) => placements.length)).toEqual([1, 0, 0])
   expect(limitNotes(batches)).toMatchObject([{ level: 'Warning', message: expect.stringContaining('last 2 nodes') }])
 })
+
+test('a scheduling group makes a placement unknown, and the plan names responders and the work of others', () => {
+  const spec = { schedulingGroup: { podGroupName: 'training' }, evictionResponders: [{ name: 'example.com/migrator' }] }
+  const [first, ...others] = WORKERS.map((name) => aMember(name))
+  const conditions = [
+    { type: 'DrainInProgress', status: 'True' },
+    { type: 'MaintenanceInProgress', status: 'False' },
+  ] as const
+  const planned = plan({ pods: [placementPod('a', 'w1', spec)] }, {}, [
+    { ...first!, node: { ...first!.node!, conditions } },
+    ...others,
+  ])
+  expect(movesOf(planned)[0]).toMatch(/^w1 Unknown/)
+  expect(notesOf(planned).filter((text) => /responders|InProgress/.test(text))).toEqual([
+    expect.stringContaining('eviction responders (example.com/migrator)'),
+    expect.stringContaining('DrainInProgress says that somebody else is working on w1'),
+  ])
+})

@@ -21,7 +21,7 @@ const DEVICES = ['deviceclasses', 'resourceclaims', 'resourceclaimtemplates', 'r
 
 /**
  * The beta versions of stored resources that Kubernetes removes, from the lifecycle metadata of k8s.io/api for
- * Kubernetes 1.37. Alpha versions can disappear in any release and are not listed.
+ * Kubernetes 1.38. Alpha versions can disappear in any release and are not listed.
  */
 export const REMOVED_APIS: readonly RemovedApi[] = [
   ...removed(26, 'autoscaling', 'v2beta2', ['horizontalpodautoscalers']),

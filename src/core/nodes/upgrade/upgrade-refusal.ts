@@ -107,6 +107,12 @@ const RULES: readonly ((question: Question) => Problem | undefined)[] = [
     const message = `kubelets at ${target} would be newer than ${withVersions(old)}, which no node group covers: upgrade the control plane first`
     return { reason: NodeReason.VersionSkew, message }
   },
+  function noKubeletOvertakesAnEmulatedVersion({ nodes, upgrade: { emulatedMinor }, target }) {
+    const raisesMinor = nodes.some(({ version }) => minorOf(version) < minorOf(target))
+    if (emulatedMinor === undefined || emulatedMinor >= minorOf(target) || !raisesMinor) return undefined
+    const message = `kubelets at ${target} would be newer than the API server, which is set to emulate 1.${emulatedMinor}: first remove --emulated-version from the control plane, and under kubeadm also from the ConfigMap kubeadm-config`
+    return { reason: NodeReason.VersionSkew, message }
+  },
   function noKubeletFallsTooFarBehind({ observed, nodes, upgrade, target }) {
     if (!raisesControlPlaneMinor(observed.members, target)) return undefined
     const old = [...nodes, ...upgrade.ungroupedNodes].filter(

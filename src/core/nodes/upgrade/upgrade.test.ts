@@ -143,6 +143,12 @@ describe('refusals', () => {
     expect(request(workers(OLD), {}, { upgrade: { ...FACTS, serverVersion: 'v1.34.1-eks-1' } })).toMatchObject(STARTS)
   })
 
+  test('kubelets do not overtake the version that the API server emulates', () => {
+    const upgrade = { ...FACTS, emulatedMinor: 33 }
+    expect(request(ALL_OLD, {}, { upgrade })).toMatchObject(refused('set to emulate 1.33'))
+    expect(request(ALL_OLD, { version: '1.33.5' }, { upgrade })).toMatchObject(STARTS)
+  })
+
   test('a single control node needs allowApiDowntime', () => {
     const members = [at(OLD, 'c1'), ...workers(OLD)]
     expect(request(members)).toMatchObject(refused('allowApiDowntime'))
