@@ -15,7 +15,7 @@ inputs:
   containers:
     description: Experimental. With true, pods on a Kobe that is started on the runner really run, under its Docker or Podman. Default is false.
   kubernetes:
-    description: Experimental. A version such as '1.33', in quotes. It implies containers, and runs Kubernetes' own control plane.
+    description: Experimental. A version such as '1.38', in quotes. It implies containers, and runs Kubernetes' own control plane.
   nodes:
     description: With kubernetes, the number of nodes, of which the first is the control node. Default is 1.
   load:

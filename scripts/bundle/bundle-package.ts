@@ -76,10 +76,7 @@ async function bundle(root: string, input: InputOptions, options: OutputOptions)
     resolve: {
       // The ES modules of the AWS SDK have named exports; its CommonJS build would be bundled as one default export.
       mainFields: ['module', 'main'],
-      // Kobe uses only its kubeconfig and authentication. The generated API classes take 6 MB.
-      alias: { '@kubernetes/client-node': join(root, 'node_modules/@kubernetes/client-node/dist/config.js') },
     },
-    treeshake: { moduleSideEffects: [{ test: /client-node[\\/]dist[\\/]gen[\\/]/, sideEffects: false }] },
     plugins: [requiredLibraries(src), placedAtItsSource(placeInDist(src)), finishChunks],
   })
   const { output } = await build.write({

@@ -40,6 +40,7 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
   'e2e/pools/failing-provider': ['src/core/{usage/**,pool/{creation-limit,failures,fallback}.ts}'],
   'e2e/{pools/sizing,nodes/{windows,rotation/freezes}}': ['src/core/{usage,weekly}/**', 'src/core/pool/schedule.ts'],
   'e2e/nodes/{hooks,notifications,pagerduty,kubeadm-check}': ['src/{core,controllers}/{node-jobs,notifications}/**'],
+  'e2e/nodes/logins': ['src/kube/client/{exec-plugin,kube*,oidc*,shared-login}.ts', 'src/cli/host/**'],
   'e2e/{alerts,argo-cd,docs/prometheus-checks}': ['deploy/{argo-cd,chart/monitoring}/**', 'examples/checks/**'],
   'e2e/action': ['action.yml', 'action/**', 'src/client/**'],
   'e2e/envtest': ['src/{embedded-kubernetes,cli/commands}/envtest/**'],

@@ -86,6 +86,25 @@ export async function addLease(
   await (isSpecial ? merge() : withLock(target, merge))
 }
 
+/** Sets fields of a user's `auth-provider.config`. A trial only throws if the file's YAML does not allow that. */
+export async function editProvider(
+  path: string,
+  user: string,
+  fields: object,
+  { isTrial = false } = {},
+): Promise<void> {
+  await withLock(path, async () => {
+    const file = read(path)
+    const config = structuredClone(await configOf(file))
+    const entry: unknown = config.users?.find(({ name }) => name === user)?.user
+    const provider = isRecord(entry) ? entry['auth-provider'] : undefined
+    if (!isRecord(provider)) throw new KobeError('config', `${path} has no auth-provider for the user ${user}`)
+    provider['config'] = Object.assign({}, provider['config'], fields)
+    const text = await editYaml(file, config)
+    if (!isTrial) saveFile(path, file.encode(text))
+  })
+}
+
 /**
  * Reports whether the file's text contains the lease's ID. Callers check this before parsing, so that a damaged file
  * causes no error unless the lease is in it.

@@ -114,7 +114,7 @@ export function exposureOf(path: string): string | undefined {
   return `${path} holds a token, and other users can read it; \`chmod 600\` makes it private`
 }
 
-/** The age at which a lock file counts as left by a dead process. A live process holds the lock briefly, or keeps touching it. */
+/** The age at which a lock file counts as left by a dead process. A live process keeps touching it. */
 const STALE_LOCK_MS = 5_000
 const LOCK_RETRY_MS = 10
 
@@ -122,9 +122,12 @@ const LOCK_RETRY_MS = 10
 export async function withLock<T>(path: string, action: () => T | Promise<T>): Promise<T> {
   const lock = `${path}.lock`
   while (!writing(`to ${dirname(path)}`, () => tryLock(path, lock))) await pause(LOCK_RETRY_MS)
+  // Other processes remove an old lock as that of a dead process.
+  const holding = setInterval(() => fs.utimes(lock, new Date(), new Date(), () => undefined), 1_000)
   try {
     return await action()
   } finally {
+    clearInterval(holding)
     if (fs.existsSync(lock)) fs.rmSync(lock, { force: true })
   }
 }

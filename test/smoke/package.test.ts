@@ -22,12 +22,12 @@ beforeAll(() => installPackage(project.dir))
 afterAll(() => project.dispose())
 
 describe('the built package', () => {
-  test('loads all of its code, and speaks to AWS, credential plugins and SSH servers', async () => {
+  test('loads all of its code, and speaks to AWS and SSH servers', async () => {
     const program = join(import.meta.dirname, 'use-libraries.fixture.mjs')
     const result = JSON.parse(
       await ok(NODE, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }),
     )
-    expect(result).toEqual({ signedFor: ['autoscaling', 'ec2', 's3'], exec: 'Bearer from-plugin', oidc: true })
+    expect(result).toEqual({ signedFor: ['autoscaling', 'ec2', 's3'] })
   })
 
   test.each([

@@ -33,23 +33,6 @@ await new S3Client({ ...aws, forcePathStyle: true }).send(new ListObjectsV2Comma
 server.close()
 server.closeAllConnections()
 
-const { KubeConfig } = libraryWith('KubeConfig')
-async function authorizationOf(user) {
-  const text = JSON.stringify({
-    'current-context': 'a',
-    contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
-    clusters: [{ name: 'a', cluster: { server: 'https://127.0.0.1' } }],
-    users: [{ name: 'a', user }],
-  })
-  const [config, options] = [new KubeConfig(), {}]
-  config.loadFromString(text)
-  await config.applyToHTTPSOptions(options)
-  return options.headers.Authorization
-}
-const exec = await authorizationOf({ exec: { command: 'echo', args: ['{"status":{"token":"from-plugin"}}'] } })
-const idToken = `e30.${Buffer.from('{"exp":99999999999}').toString('base64url')}.c2ln`
-const oidc = await authorizationOf({ 'auth-provider': { name: 'oidc', config: { 'id-token': idToken } } })
-
 // Without its native addon, ssh2 runs this cipher in WebAssembly.
 const { Client, Server, utils } = libraryWith('OpenSSHAgent')
 const sshd = new Server({ hostKeys: [utils.generateKeyPairSync('ecdsa', { bits: 256 }).private] }, (peer) =>
@@ -68,4 +51,4 @@ await once(sockets, 'listening')
 await once(new WebSocket(`ws://127.0.0.1:${sockets.address().port}`), 'close')
 sockets.close()
 
-process.stdout.write(JSON.stringify({ signedFor, exec, oidc: oidc === `Bearer ${idToken}` }))
+process.stdout.write(JSON.stringify({ signedFor }))

@@ -2,6 +2,7 @@
  * Starts the host API server of `kobe up`, which stores Kobe's own objects. It runs in a detached process, which the
  * next `kobe up` adopts.
  */
+
 import { X509Certificate } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -9,6 +10,7 @@ import { CodedError } from '../../base/error-code.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isEndingSoon } from '../../core/certificates/plan-certificates.ts'
 import type { TokenRecord } from '../../embedded-kubernetes/control-plane/index.ts'
+import type { KubeconfigOrigin } from '../../kube/client/kubeconfig-fields.ts'
 import { type Clock, systemClock } from '../../kube/clock.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
 import {
@@ -51,6 +53,8 @@ export interface StartHostOptions {
 export interface HostHandle {
   /** The admin kubeconfig, as YAML. */
   readonly kubeconfig: string
+  /** Where the kubeconfig of an external host comes from. */
+  readonly origin?: KubeconfigOrigin
   readonly url: string
   /** The CA certificate, in PEM format. */
   readonly caCert: string

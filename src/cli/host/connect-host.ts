@@ -6,6 +6,7 @@ import { type ClosableKubeClient, createKubeClient, type KubeClientOptions } fro
 import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import { EXIT, UserError } from '../user-error.ts'
+import { originOf } from './kubeconfig-origin.ts'
 
 export interface HostOptions {
   readonly kubeconfig?: readonly string[]
@@ -17,7 +18,11 @@ export const connectWith = (options: KubeClientOptions): ClosableKubeClient =>
 
 export const connectHost = ({ kubeconfig, inCluster }: HostOptions, fix: string): ClosableKubeClient =>
   explainingKubeconfig(fix, () =>
-    connectWith(kubeconfig === undefined ? { inCluster } : { kubeconfig: mergeKubeconfigFiles(kubeconfig) }),
+    connectWith(
+      kubeconfig === undefined
+        ? { inCluster }
+        : { kubeconfig: mergeKubeconfigFiles(kubeconfig), origin: originOf(kubeconfig) },
+    ),
   )
 
 /** Calls `connect`, and turns an error about a missing or unusable kubeconfig into a usage error whose advice is `fix`. */

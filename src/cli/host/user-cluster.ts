@@ -14,6 +14,7 @@ import type { ClusterChoice } from '../commands/node/kubeconfig-options.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 import { connectWith, explainingKubeconfig } from './connect-host.ts'
+import { originOf } from './kubeconfig-origin.ts'
 
 export interface UserCluster {
   readonly client: ClosableKubeClient
@@ -44,7 +45,8 @@ function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeCli
   const config = parseKubeconfig({ text: mergeKubeconfigFiles(files) })
   const context = wanted ?? String(config['current-context'] ?? '')
   const known = namesOfContexts(config)
-  if (known.includes(context)) return { context, kubeconfig: JSON.stringify({ ...config, 'current-context': context }) }
+  if (known.includes(context))
+    return { context, kubeconfig: JSON.stringify({ ...config, 'current-context': context }), origin: originOf(files) }
   throw usageError(
     `the kubeconfig ${files.join(', ')} has no ${context === '' ? 'current context' : `context ${context}`}`,
     known.length === 0 ? 'name another with --kubeconfig' : `choose one with --context: ${someOf(known, MAX_CONTEXTS)}`,

@@ -9,11 +9,11 @@ import { spawn } from 'cross-spawn'
 import { formatDuration } from '../../api/duration.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { processEnv, type Variables } from '../../config.ts'
+import { findProgram } from '../../net/find-program.ts'
 import type { CommandContext } from '../define-command.ts'
 import { type EndingSignal, SIGNALS_TO_FORCE } from '../interrupt.ts'
 import type { Output } from '../terminal/output.ts'
 import { UserError } from '../user-error.ts'
-import { findProgram } from './find-program.ts'
 import { trackProcessTree } from './process-tree.ts'
 
 export const DEFAULT_GRACE_PERIOD_MS = 10_000

@@ -1,7 +1,6 @@
 /** Makes the client's requests to an OIDC issuer. The issuer's ID token serves as the bearer token for Kobe. */
 
 import { once } from 'node:events'
-import { utimes } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import * as oidc from 'openid-client'
 import { errorMessage } from '../../base/error-message.ts'
@@ -97,10 +96,8 @@ export function renewLogin(path: string, used: OidcLogin): Promise<OidcLogin> {
     if (stored.renewAt !== used.renewAt && Date.now() < stored.renewAt) return stored
     const { refreshToken } = stored
     if (refreshToken === undefined) throw notLoggedIn('your login has expired', 'the issuer gave no refresh token')
-    // The lock file is touched every second, because other processes remove an old lock as that of a dead process.
-    const holding = setInterval(() => utimes(`${path}.lock`, new Date(), new Date(), () => undefined), 1_000)
-    const refreshing = withIssuer(stored, (config) => oidc.refreshTokenGrant(config, refreshToken))
-    const login = loginOf(stored, await refreshing.finally(() => clearInterval(holding)), refreshToken)
+    const tokens = await withIssuer(stored, (config) => oidc.refreshTokenGrant(config, refreshToken))
+    const login = loginOf(stored, tokens, refreshToken)
     writePrivate(path, JSON.stringify(login))
     return login
   })

@@ -54,3 +54,6 @@ export const isLoginError = (error: unknown): boolean =>
   isKubeError(error) && (error.code === 'Unauthorized' || error.cause instanceof KubeconfigError)
 
 export const LOG_IN = 'log in again, and check the result with `kubectl get nodes`'
+
+/** The advice of a process that keeps waiting for the login. */
+export const LOG_IN_ELSEWHERE = 'your login may have expired, so log in again in another terminal'

@@ -2,14 +2,16 @@
 
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
-import { backoffMs } from '../../base/backoff.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isTooLarge, readBounded } from '../../net/bounded-read.ts'
 import type { Clock } from '../clock.ts'
 import type { CredentialSource } from './connection.ts'
-import { type Credentials, KubeconfigError } from './connection.ts'
+import { KubeconfigError } from './connection.ts'
+import { refusalByKuberc } from './kuberc.ts'
+import { type Issued, sharedLogin } from './shared-login.ts'
 
 /**
  * Connects a plugin to the terminal when a person runs the client. Without a console, the plugin's stderr is discarded,
@@ -29,11 +31,6 @@ interface ExecPlugin {
   /** The description of the cluster that the plugin receives if it sets `provideClusterInfo`. */
   readonly cluster: object
   readonly console: PluginConsole | undefined
-}
-
-interface Issued {
-  readonly credentials: Credentials
-  readonly expiresAt: number
 }
 
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])
@@ -58,9 +55,14 @@ function startFailure(plugin: ExecPlugin, error: NodeJS.ErrnoException): Kubecon
   return failure(plugin, `was not found${typeof hint === 'string' ? `: ${hint.trim().replace(/\s+/g, ' ')}` : ''}`)
 }
 
+const isInteractive = ({ exec, console }: ExecPlugin): boolean =>
+  console?.isInteractive === true && exec['interactiveMode'] !== 'Never'
+
 async function run(plugin: ExecPlugin): Promise<Issued> {
   const { command, exec, console } = plugin
-  const interactive = console?.isInteractive === true && exec['interactiveMode'] !== 'Never'
+  const refusal = refusalByKuberc(command)
+  if (refusal !== undefined) throw failure(plugin, refusal)
+  const interactive = isInteractive(plugin)
   if (console !== undefined && !interactive && exec['interactiveMode'] === 'Always')
     throw failure(plugin, 'needs a terminal, because its interactiveMode is Always')
   const { spawn } = await import('cross-spawn')
@@ -102,56 +104,12 @@ function issuedBy(plugin: ExecPlugin, output: string): Issued {
   }
 }
 
-/** How often in a row the plugin may be run in vain before Kobe pauses between its runs. */
-const MAX_QUICK_RUNS = 3
-const BACKOFF = { baseMs: 1_000, maxMs: 30_000 }
-/** Credentials that are rejected sooner than this after the plugin has issued them count as a run in vain. */
-const MIN_LIFE_MS = 3_000
+/** Two plugins that prompt at once would read each other's answers. */
+const terminal = createKeyedQueue()
 
-/**
- * Returns the credentials of the plugin, which runs again when they expire or the server rejects them. After a login has
- * expired, every request would start the plugin, which may open a browser or lock an account. So its runs back off, and
- * requests get its last answer meanwhile.
- */
+/** Returns the credentials of the plugin, which runs again when they expire or the server rejects them. */
 export function execCredentials(plugin: ExecPlugin, clock: Clock): CredentialSource {
-  let issued: (Issued & { readonly at: number }) | undefined
-  /** The plugin's last run. Concurrent requests share it, so that the plugin starts only once. */
-  let last: Promise<Credentials> | undefined
-  let isRunning = false
-  let failures = 0
-  let retryAt = Number.NEGATIVE_INFINITY
-  const discard = (): void => {
-    if (issued !== undefined && clock.monotonic() - issued.at >= MIN_LIFE_MS) failures = 0
-    issued = undefined
-  }
-  const countFailure = (): void => {
-    failures += 1
-    retryAt = clock.monotonic() + backoffMs(failures - MAX_QUICK_RUNS, BACKOFF)
-  }
-  async function renew(): Promise<Credentials> {
-    discard()
-    isRunning = true
-    try {
-      issued = { ...(await run(plugin)), at: clock.monotonic() }
-      return issued.credentials
-    } catch (error) {
-      countFailure()
-      throw error
-    } finally {
-      isRunning = false
-    }
-  }
-  return {
-    async credentials() {
-      if (issued !== undefined && clock.now() < issued.expiresAt) return issued.credentials
-      if (last === undefined || (!isRunning && clock.monotonic() >= retryAt)) last = renew()
-      return await last
-    },
-    rejected({ headers, cert }) {
-      const own = issued?.credentials
-      if (own === undefined || headers['authorization'] !== own.headers['authorization'] || cert !== own.cert) return
-      discard()
-      countFailure()
-    },
-  }
+  const { command, exec, cluster } = plugin
+  const issue = (): Promise<Issued> => (isInteractive(plugin) ? terminal.run('', () => run(plugin)) : run(plugin))
+  return sharedLogin([command, exec, exec['provideClusterInfo'] === true && cluster], issue, clock)
 }

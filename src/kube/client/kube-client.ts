@@ -16,6 +16,7 @@ import type { PluginConsole } from './exec-plugin.ts'
 import { type HttpRequest, requestName } from './http-request.ts'
 import { inClusterConnection, inClusterServer } from './in-cluster.ts'
 import { kubeconfigConnection, readKubeconfigFile } from './kubeconfig.ts'
+import type { KubeconfigOrigin } from './kubeconfig-fields.ts'
 import {
   collectionPath,
   listQuery,
@@ -35,6 +36,8 @@ export interface KubeClientOptions {
   readonly kubeconfigPath?: string
   /** The content of a kubeconfig, as YAML or JSON. It takes precedence over `kubeconfigPath`. */
   readonly kubeconfig?: string
+  /** Where the kubeconfig comes from. Without it, the client neither notices a new login nor renews an ID token. */
+  readonly origin?: KubeconfigOrigin | undefined
   /** If true, the client uses the pod's service account, and ignores both kubeconfig options. */
   readonly inCluster?: boolean
   /** The URL of another API server of the same cluster, to use instead of the one in the kubeconfig. */
@@ -160,13 +163,14 @@ export function connectionOf({
   inCluster,
   kubeconfig,
   kubeconfigPath,
+  origin,
   console,
   env = {},
 }: KubeClientOptions): Connection {
   if (inCluster) return inClusterConnection(systemClock, { server: inClusterServer(env) })
-  if (kubeconfig !== undefined) return kubeconfigConnection({ text: kubeconfig }, systemClock, console)
+  if (kubeconfig !== undefined) return kubeconfigConnection({ text: kubeconfig, origin }, systemClock, console)
   if (kubeconfigPath === undefined) throw new KubeconfigError('no kubeconfig was given, and inCluster is not set')
-  return kubeconfigConnection(readKubeconfigFile(kubeconfigPath), systemClock, console)
+  return kubeconfigConnection({ ...readKubeconfigFile(kubeconfigPath), origin }, systemClock, console)
 }
 
 function clientOver(transport: Transport): KubeClient {

@@ -14,6 +14,21 @@ export interface KubeconfigSource {
   readonly text: string
   /** The folder against which relative file names are resolved. The default is the working directory. */
   readonly directory?: string
+  readonly origin?: KubeconfigOrigin | undefined
+}
+
+/** The files that a kubeconfig was read from, in which its user's login can change while Kobe works. */
+export interface KubeconfigOrigin {
+  /** Returns the kubeconfig as the files have it now, with absolute paths. */
+  read(): string
+  /**
+   * Calls `renew` with the `auth-provider.config` that the files have for a user now, and stores the fields that it
+   * returns. No other Kobe renews that login meanwhile, because many issuers end a session whose refresh token is used twice.
+   */
+  renewLogin(
+    user: string,
+    renew: (stored: Fields, requireStorable: () => Promise<void>) => Promise<Fields | undefined>,
+  ): Promise<Fields>
 }
 
 export function fieldsOf(value: unknown): Fields {

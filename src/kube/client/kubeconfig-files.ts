@@ -5,7 +5,13 @@ import { stringify } from 'yaml'
 import { isRecord } from '../../base/is-record.ts'
 import { parseKubeconfig, readKubeconfigFile } from './kubeconfig.ts'
 
-const PATH_FIELDS = ['certificate-authority', 'client-certificate', 'client-key', 'tokenFile']
+const PATH_FIELDS = [
+  'certificate-authority',
+  'client-certificate',
+  'client-key',
+  'tokenFile',
+  'idp-certificate-authority',
+]
 
 /**
  * Returns the merged kubeconfig as YAML. The paths in it are absolute, so it can be stored anywhere.
@@ -39,7 +45,7 @@ export function mergeKubeconfigFiles(paths: readonly string[]): string {
 function withAbsolutePaths(value: unknown, directory: string): unknown {
   if (!isRecord(value)) return value
   const fields = Object.entries(value).map(([key, field]) => {
-    if (key === 'exec') return [key, withAbsolutePaths(field, directory)]
+    if (['exec', 'auth-provider', 'config'].includes(key)) return [key, withAbsolutePaths(field, directory)]
     if (typeof field !== 'string' || field === '') return [key, field]
     // A command without a directory is left unchanged, because it is looked up on the PATH.
     const isPath = PATH_FIELDS.includes(key) || (key === 'command' && field !== basename(field))

@@ -1,18 +1,15 @@
-/**
- * Turns the user of a kubeconfig into credentials. Only auth providers need `@kubernetes/client-node` (see
- * `plugin-credentials.ts`), which takes most of a second to import.
- */
+/** Turns the user of a kubeconfig into credentials. */
 
 import { basename, resolve } from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Clock } from '../clock.ts'
-import type { Connection, CredentialSource, Credentials } from './connection.ts'
+import type { CredentialSource, Credentials } from './connection.ts'
 import { KubeconfigError } from './connection.ts'
 import type { PluginConsole } from './exec-plugin.ts'
 import { execCredentials } from './exec-plugin.ts'
 import { type Fields, fieldsOf, type KubeconfigSource, type Reader, readerOf, text } from './kubeconfig-fields.ts'
-import { pluginCredentials } from './plugin-credentials.ts'
+import { oidcCredentials } from './oidc-provider.ts'
 import type { Rotating } from './rotating-files.ts'
 import { readText, readToken, rotating } from './rotating-files.ts'
 
@@ -69,25 +66,6 @@ function plainCredentials(user: Fields, reader: Reader, clock: Clock): Credentia
   }
 }
 
-/**
- * Returns credentials that `@kubernetes/client-node` obtains. The library gets only the current user and cluster,
- * because it refuses a kubeconfig in which any other entry is incomplete.
- */
-function libraryCredentials(
-  source: KubeconfigSource,
-  { exec: _ours, ...user }: Fields,
-  { 'proxy-url': _oursToo, ...cluster }: Fields,
-): Connection['credentials'] {
-  const name = 'current'
-  const config = {
-    'current-context': name,
-    contexts: [{ name, context: { cluster: name, user: name } }],
-    clusters: [{ name, cluster }],
-    users: [{ name, user }],
-  }
-  return pluginCredentials({ ...source, text: JSON.stringify(config) })
-}
-
 /** Returns the cluster's description in the form that an exec plugin receives in `spec.cluster` of an ExecCredential. */
 function clusterInfo(
   { extensions, 'certificate-authority': _file, ...cluster }: Fields,
@@ -123,6 +101,8 @@ function withHeaders(source: CredentialSource, headers: Credentials['headers']):
 }
 
 interface UserContext {
+  /** The name of the user's entry. */
+  readonly name: string
   /** Whether the server's address begins with `https`. */
   readonly isTls: boolean
   readonly source: KubeconfigSource
@@ -132,11 +112,13 @@ interface UserContext {
   readonly console: PluginConsole | undefined
 }
 
-function ownCredentials(user: Fields, { source, cluster, ca, clock, console }: UserContext): CredentialSource {
-  if (user['auth-provider']) {
-    // The library reads these files without a limit, so they are checked here first.
-    for (const name of ['client-certificate', 'client-key']) readerOf(source.directory).pem(user, name)
-    return { credentials: libraryCredentials(source, user, cluster) }
+function ownCredentials(user: Fields, { name, source, cluster, ca, clock, console }: UserContext): CredentialSource {
+  if (user['auth-provider'] && !text(user, 'token')) {
+    const [login, keyPair] = [
+      oidcCredentials({ name, user }, source, clock),
+      keyPairOf(user, readerOf(source.directory), clock),
+    ]
+    return { ...login, credentials: async () => ({ ...(await login.credentials()), ...(await keyPair.get()) }) }
   }
   if (!user['exec'] || OWN_CREDENTIALS.some((name) => text(user, name)))
     return plainCredentials(user, readerOf(source.directory), clock)

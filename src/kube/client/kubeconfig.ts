@@ -1,6 +1,7 @@
 /** Reads a kubeconfig into a `Connection`, by the rules of kubectl. */
 
 import { dirname } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { Lexer, parseDocument, YAMLError } from 'yaml'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { yamlExcess } from '../../base/structure-limits.ts'
@@ -9,7 +10,7 @@ import { isTooLarge, readBoundedFile } from '../../net/bounded-read.ts'
 import { PROXY_SCHEMES } from '../../net/proxy-agent.ts'
 import { shownPath } from '../../net/shown-path.ts'
 import type { Clock } from '../clock.ts'
-import { type Connection, KubeconfigError } from './connection.ts'
+import { type Connection, type CredentialSource, KubeconfigError } from './connection.ts'
 import type { PluginConsole } from './exec-plugin.ts'
 import { type Fields, fieldsOf, type KubeconfigSource, type Reader, readerOf, text } from './kubeconfig-fields.ts'
 import { credentialsOfUser } from './kubeconfig-user.ts'
@@ -135,6 +136,57 @@ function proxyOf(proxyUrl: string | undefined): URL | undefined {
   throw new KubeconfigError('kubeconfig: clusters[].cluster.proxy-url must be an http://, https:// or socks5:// URL')
 }
 
+interface Login {
+  readonly server: string | undefined
+  readonly name: string
+  readonly user: Fields
+}
+
+function loginOf(config: Fields): Login {
+  const context = contextOf(config)
+  const server = text(named(config, 'clusters', text(context, 'cluster'), 'cluster'), 'server')
+  return { server, name: text(context, 'user') ?? '', user: userOf(config, context) }
+}
+
+/**
+ * Returns the credentials of the current context's user. When they fail, the user's entry is read again, because a new login may
+ * have replaced it. If the context now leads to another server, its credentials are not meant for this one.
+ */
+function followingOrigin(
+  { origin }: KubeconfigSource,
+  config: Fields,
+  credentialsOf: (login: Login) => CredentialSource,
+): CredentialSource {
+  let login = loginOf(config)
+  let source = credentialsOf(login)
+  if (origin === undefined) return source
+  const readAgain = (): void => {
+    try {
+      const stored = loginOf({
+        ...parseKubeconfig({ text: origin.read() }),
+        'current-context': config['current-context'],
+      })
+      if (stored.server !== login.server || isDeepStrictEqual(stored, login)) return
+      source = credentialsOf(stored)
+      login = stored
+    } catch (error) {
+      // Another program may be in the middle of writing the file. The request reports its own failure.
+      if (!(error instanceof KubeconfigError)) throw error
+    }
+  }
+  return {
+    credentials: () =>
+      source.credentials().catch((error: unknown) => {
+        readAgain()
+        throw error
+      }),
+    rejected(credentials) {
+      source.rejected?.(credentials)
+      readAgain()
+    },
+  }
+}
+
 /**
  * Returns the connection for a kubeconfig's current context.
  * @throws KubeconfigError if a field is missing or wrong. The message names the field.
@@ -150,7 +202,6 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock, con
   const protocol = URL.parse(server)?.protocol
   if (protocol !== 'https:' && protocol !== 'http:')
     throw new KubeconfigError(`kubeconfig: clusters[].cluster.server must be a URL such as https://127.0.0.1:6443`)
-  const user = userOf(config, context)
   const trust = trustOf(cluster, readerOf(source.directory))
   const proxyUrl = text(cluster, 'proxy-url')
   return omitUndefined<Connection>({
@@ -159,6 +210,8 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock, con
     trust,
     proxy: proxyOf(proxyUrl),
     proxyUrl,
-    ...credentialsOfUser(user, { isTls: protocol === 'https:', source, cluster, ca: trust.ca, clock, console }),
+    ...followingOrigin(source, config, ({ name, user }) =>
+      credentialsOfUser(user, { name, isTls: protocol === 'https:', source, cluster, ca: trust.ca, clock, console }),
+    ),
   })
 }

@@ -13,6 +13,7 @@ import type { Trouble } from '../../core/maintain/rounds/judge-cluster.ts'
 import type { ClusterState } from '../../core/maintain/rounds/plan-round.ts'
 import { failureOfRun } from '../../core/maintain/rounds/round-mark.ts'
 import { sameStatus } from '../../core/status-equality.ts'
+import { isLoginError, LOG_IN_ELSEWHERE } from '../../kube/client/connection.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Caller, RunCluster } from '../caller.ts'
 import { updateHistory } from '../history-store.ts'
@@ -67,6 +68,8 @@ export class ClusterWatch {
   /** What tells this cluster from all others. It is undefined until the cluster has answered. */
   id: string | undefined
   reading: Reading | undefined
+  /** Whether the last request has failed for lack of a valid login. */
+  isLoggedOut = false
   #denial: unknown
   readonly #request: MaintainRequest
   readonly #reads = createKeyedQueue()
@@ -146,6 +149,7 @@ export class ClusterWatch {
         await act()
         this.#askedAt = undefined
         this.#error = undefined
+        this.isLoggedOut = false
         return true
       } catch (error) {
         if (!this.caller.cancel.aborted) this.#noteFailure(error)
@@ -156,7 +160,8 @@ export class ClusterWatch {
 
   #noteFailure(error: unknown): void {
     if (!isKubeError(error)) throw error
-    this.#error = errorMessage(error)
+    this.isLoggedOut = isLoginError(error)
+    this.#error = errorMessage(error) + (this.isLoggedOut ? `; ${LOG_IN_ELSEWHERE}` : '')
     if (isKubeError(error, 'Forbidden')) this.#denial = error
   }
 }

@@ -68,6 +68,7 @@ export interface ClusterRow {
     | 'Finished'
     | 'Idle'
     | 'Unreachable'
+    | 'Unauthorized'
   readonly provenAt?: string
   readonly bakesUntil?: string
   readonly watchedUntil?: string

@@ -140,7 +140,13 @@ function rowOf(
   } = watch
   const { round } = judge
   if (typeof standings === 'string' || reading === undefined)
-    return { ...UNSEEN, context, state: 'Unreachable', why: String(standings), left: [] }
+    return {
+      ...UNSEEN,
+      context,
+      state: watch.isLoggedOut ? 'Unauthorized' : 'Unreachable',
+      why: String(standings),
+      left: [],
+    }
   const mark = hasReached(reading.mark, round) ? reading.mark : undefined
   const judged = ofJudgement(watch, judge, stateOf(reading, wave, round, now))
   // A process that was killed has not told the mark which nodes it has left.

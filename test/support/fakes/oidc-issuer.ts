@@ -38,7 +38,10 @@ export interface TestIssuer extends AsyncDisposable {
 }
 
 /** `redirectUris` are accepted besides that of command lines. */
-export async function startIssuer(redirectUris: readonly string[] = []): Promise<TestIssuer> {
+export async function startIssuer(
+  redirectUris: readonly string[] = [],
+  { idTokenSeconds = 3600 } = {},
+): Promise<TestIssuer> {
   let key: { readonly kid: string; readonly privateKey: KeyObject }
   let handle: RequestListener
   const server = createServer((request, response) => {
@@ -70,7 +73,7 @@ export async function startIssuer(redirectUris: readonly string[] = []): Promise
       key = { kid: options?.keepId ? key.kid : randomUUID(), ...generateKeyPairSync('rsa', { modulusLength: 2048 }) }
       const jwks = { keys: [{ ...key.privateKey.export({ format: 'jwk' }), kid: key.kid }] }
       const callback = createProvider(url, {
-        ...configuration(redirectUris),
+        ...configuration(redirectUris, idTokenSeconds),
         jwks,
       }).callback()
       handle = (request, response) => {
@@ -106,7 +109,7 @@ function createProvider(url: string, settings: Configuration): Provider {
 
 const DEVICE_GRANT = 'urn:ietf:params:oauth:grant-type:device_code'
 
-function configuration(redirectUris: readonly string[]): Configuration {
+function configuration(redirectUris: readonly string[], idTokenSeconds: number): Configuration {
   const lasting = ['AccessToken', 'ClientCredentials', 'DeviceCode', 'Grant', 'Interaction', 'RefreshToken', 'Session']
   return {
     clients: [
@@ -150,7 +153,7 @@ function configuration(redirectUris: readonly string[]): Configuration {
       }),
     }),
     issueRefreshToken: () => true,
-    ttl: { ...Object.fromEntries(lasting.map((name) => [name, 600])), IdToken: 3600 },
+    ttl: { ...Object.fromEntries(lasting.map((name) => [name, 600])), IdToken: idTokenSeconds },
     cookies: { keys: ['for tests'] },
   }
 }

@@ -10,6 +10,7 @@ import { isKubeError, type KubeErrorCode } from '../../../kube/errors.ts'
 import { isLoopback } from '../../../net/proxy.ts'
 import { compileCacheDir } from '../../../operator/start/compile-cache.ts'
 import type { StateDir } from '../../../operator/start/state-dir.ts'
+import { originOf } from '../../host/kubeconfig-origin.ts'
 import { slowHostError } from '../../host/listen-error.ts'
 import type { UpSettings } from '../../local-kobe/settings.ts'
 import { EMBEDDED_VERSION, type UpContext, type UpOptions } from '../../local-kobe/up-options.ts'
@@ -42,6 +43,7 @@ function givenHost(path: string): HostHandle {
     const leaveIt = () => Promise.resolve()
     return {
       kubeconfig,
+      origin: originOf([path]),
       url,
       caCert: '',
       pid: 0,

@@ -143,7 +143,7 @@ async function startParts(
   })
   for (const note of damageNotes(host, dir.hostKubeconfig)) output.note(note)
 
-  const client = createKubeClient({ kubeconfig: host.kubeconfig, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
+  const client = createKubeClient({ ...host, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
   onStop(() => client.close())
   const backends = await openBackends({
     client,

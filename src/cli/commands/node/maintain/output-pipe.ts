@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { systemClock } from '../../../../kube/clock.ts'
-import { findProgram } from '../../../processes/find-program.ts'
+import { findProgram } from '../../../../net/find-program.ts'
 import { createLineFeed, type LineFeed, type LineReader } from './line-feed.ts'
 
 export interface OutputPipe {

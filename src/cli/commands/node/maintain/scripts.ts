@@ -8,7 +8,7 @@ import { codeOf } from '../../../../base/error-code.ts'
 import { decodeText } from '../../../../base/text-encoding.ts'
 import type { Scripts } from '../../../../core/maintain/command/command-digest.ts'
 import { readBoundedFile } from '../../../../net/bounded-read.ts'
-import { findProgram } from '../../../processes/find-program.ts'
+import { findProgram } from '../../../../net/find-program.ts'
 
 interface Interpreter {
   readonly name: RegExp

@@ -127,13 +127,19 @@ export async function statusOfFile(context: CommandContext, flags: CommandInput)
   )
   if (flags.options.failOnOverdue && rejected)
     throw new UserError(rejected.message, { ...rejected.advice, exitCode: EXIT.faulty })
-  const silent = rows.filter(({ state }) => state === 'Unreachable').map((row) => row.context)
-  if (silent.length > 0)
-    throw new UserError(`cannot read ${silent.join(', ')}`, {
-      fix: `check the connection with \`kubectl --context ${silent[0]} get nodes\``,
-      exitCode: EXIT.unavailable,
-    })
+  requireAnswers(rows)
   if (flags.options.failOnOverdue) requireChange(change, rows)
+}
+
+function requireAnswers(rows: readonly ClusterRow[]): void {
+  const silent = rows.filter(({ state }) => state === 'Unreachable' || state === 'Unauthorized')
+  const first = silent.find(({ state }) => state === 'Unauthorized') ?? silent[0]
+  if (first === undefined) return
+  const isLoggedOut = first.state === 'Unauthorized'
+  throw new UserError(`cannot read ${silent.map(({ context }) => context).join(', ')}`, {
+    fix: `${isLoggedOut ? 'log in again, and check the result' : 'check the connection'} with \`kubectl --context ${asTyped(first.context)} get nodes\``,
+    exitCode: isLoggedOut ? EXIT.auth : EXIT.unavailable,
+  })
 }
 
 function requireChange(change: string, rows: readonly ClusterRow[]): void {

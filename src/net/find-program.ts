@@ -1,6 +1,6 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { basename, delimiter, resolve } from 'node:path'
-import { processEnv } from '../../config.ts'
+import { processEnv } from '../config.ts'
 
 function isExecutable(path: string): boolean {
   try {
