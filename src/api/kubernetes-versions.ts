@@ -47,7 +47,7 @@ const patchOf = (minor: string): string | undefined =>
 /** The Kubernetes version whose programs are built into the node image. */
 export const DEFAULT_KUBERNETES = patchOf('1.36') ?? ''
 
-export const TESTED_KUBERNETES: readonly string[] = KUBERNETES_RELEASES.filter(({ isUntested }) => !isUntested).map(
+const TESTED_KUBERNETES: readonly string[] = KUBERNETES_RELEASES.filter(({ isUntested }) => !isUntested).map(
   ({ patch }) => patch,
 )
 

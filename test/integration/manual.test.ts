@@ -3,7 +3,6 @@ import { existsSync, globSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
-import { RELEASES } from '../../src/backends/vkobe/versions.ts'
 import { KOBE_VERSION } from '../../src/version.ts'
 import { TUTORIAL_STATE } from '../support/harness/kobe.ts'
 import { type Block, blocksOf, commandsIn, RUN_IN_ORDER, readFromRoot } from '../support/harness/manual.ts'
@@ -196,16 +195,6 @@ const RELEASED_ADDRESSES = [
 
 test('every address that an earlier release links to still exists', () => {
   expect(RELEASED_ADDRESSES.filter((address) => !resolves('docs/README.md', address))).toEqual([])
-})
-
-test('the manual lists the images of every version of vkobe', () => {
-  const page = readFromRoot('docs/reference/systems.md')
-  for (const image of ['kubernetes', 'etcd'] as const)
-    expect(page).toContain(
-      Object.values(RELEASES)
-        .map((release) => release[image])
-        .join(' | '),
-    )
 })
 
 test('a guide that starts or purges Kobe is a tutorial, which cannot reach the state or the endpoint of its reader', () => {

@@ -106,7 +106,7 @@ const SharedMountSchema = object(
 
 export const ClusterTemplateSchema = object('The template for each member.', {
   version: name(
-    'Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`.',
+    'Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.38` or `v1.38.0`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`.',
     { maxLength: 128 },
   ),
   servers: defaulted(count('Number of control plane nodes.', { minimum: 1 }), 1),

@@ -820,7 +820,7 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: "Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`."
+                      description: "Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.38` or `v1.38.0`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`."
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -2517,7 +2517,7 @@ spec:
                       type: object
                       properties:
                         version:
-                          description: "Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`."
+                          description: "Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.38` or `v1.38.0`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`."
                           minLength: 1
                           maxLength: 128
                           type: string
