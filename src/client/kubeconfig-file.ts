@@ -86,10 +86,13 @@ export async function addLease(
   await (isSpecial ? merge() : withLock(target, merge))
 }
 
-/** Sets fields of a user's `auth-provider.config`. A trial only throws if the file's YAML does not allow that. */
+/**
+ * Sets fields of a user's `auth-provider.config`, unless it no longer has the refresh token of `before`, as after a new login. A
+ * trial only throws if the file's YAML does not allow the edit.
+ */
 export async function editProvider(
   path: string,
-  user: string,
+  { user, before }: { readonly user: string; readonly before: Readonly<Record<string, unknown>> },
   fields: object,
   { isTrial = false } = {},
 ): Promise<void> {
@@ -98,8 +101,9 @@ export async function editProvider(
     const config = structuredClone(await configOf(file))
     const entry: unknown = config.users?.find(({ name }) => name === user)?.user
     const provider = isRecord(entry) ? entry['auth-provider'] : undefined
-    if (!isRecord(provider)) throw new KobeError('config', `${path} has no auth-provider for the user ${user}`)
-    provider['config'] = Object.assign({}, provider['config'], fields)
+    const stored = isRecord(provider) ? provider['config'] : undefined
+    if (!isRecord(stored) || stored['refresh-token'] !== before['refresh-token']) return
+    Object.assign(stored, fields)
     const text = await editYaml(file, config)
     if (!isTrial) saveFile(path, file.encode(text))
   })

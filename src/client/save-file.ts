@@ -88,7 +88,9 @@ function changeFile(path: string, stats: fs.Stats, after: Buffer): void {
     try {
       writeWholeSync(path, after, { like: stats })
       return
-    } catch {
+    } catch (error) {
+      // A limit on the size of files would also cut the write in place, halfway through.
+      if (codeOf(error) === 'EFBIG') throw error
       // Fall back to writing in place. The replacement fails if the directory is read-only, the disk is full, or the
       // file is a mount point or belongs to someone else.
     }

@@ -8,7 +8,7 @@ import { type Interventions, interventionsOf } from '../core/maintain/record/int
 import { RUN_OBJECT } from '../core/maintain/record/record.ts'
 import type { LeaseSighting } from '../core/maintain/record/run-life.ts'
 import type { KubeClient } from '../kube/client/client.ts'
-import { isLoginError, LOG_IN_ELSEWHERE } from '../kube/client/connection.ts'
+import { whileWaitingAfter } from '../kube/client/connection.ts'
 import type { Clock } from '../kube/clock.ts'
 import { LeaseLock } from '../kube/election/lease-lock.ts'
 import { isKubeError } from '../kube/errors.ts'
@@ -19,8 +19,7 @@ const RENEW_MS = 2_000
 const NO_ANSWER = 'the API server has not answered'
 const POLL_MS = 500
 
-const describeTrouble = (error: unknown): string =>
-  errorMessage(error) + (isLoginError(error) ? `; ${LOG_IN_ELSEWHERE}` : '')
+const describeTrouble = (error: unknown): string => errorMessage(error) + whileWaitingAfter(error)
 
 export class RunLock {
   readonly identity: string

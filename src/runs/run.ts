@@ -24,7 +24,7 @@ import { type Circumstances, newIdentity, newRecord, recordToResume, saltOf } fr
 import { suspectsToRepair, withChangedRetried } from '../core/maintain/start/repair.ts'
 import { RUN_RIGHTS } from '../core/maintain/start/rights.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
-import { isLoginError, LOG_IN } from '../kube/client/connection.ts'
+import { isLoginError, loginFixOf } from '../kube/client/connection.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { randomHex } from '../operator/random-hex.ts'
 import { abortRun } from './abort.ts'
@@ -82,7 +82,7 @@ function causeOf({ request, caller, cluster: { context, server } }: Session, err
   if (error instanceof RunError) return error
   if (!isKubeError(error)) return undefined
   const message = `cannot use the cluster of context ${context} at ${server}`
-  const fix = isKubeError(error, 'Forbidden') ? GRANT_RIGHTS : isLoginError(error) && LOG_IN
+  const fix = isKubeError(error, 'Forbidden') ? GRANT_RIGHTS : isLoginError(error) && loginFixOf(error)
   if (fix) return new RunError('Denied', message, { fix })
   return request.inRound ? undefined : new RunError('Lost', message, { fix: 'check the connection' })
 }

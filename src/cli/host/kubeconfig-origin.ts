@@ -1,7 +1,6 @@
 /** Lets a client read the user's kubeconfig files again, and store a renewed ID token in them. */
 
-import { accessSync, constants, existsSync } from 'node:fs'
-import { errorMessage } from '../../base/error-message.ts'
+import { accessSync, constants, statSync } from 'node:fs'
 import { KobeError } from '../../client/errors.ts'
 import { linkTarget, withLock, writing } from '../../client/save-file.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
@@ -18,35 +17,48 @@ function providerIn(path: string, name: string): Fields | undefined {
   return entry && fieldsOf(fieldsOf(fieldsOf(entry['user'])['auth-provider'])['config'])
 }
 
+/** The tokens that could not be saved, by the refresh token that they have replaced. The next attempt saves them, and spends nothing. */
+const unsaved = new Map<unknown, Fields>()
+
 async function renewIn(
   path: string,
-  name: string,
+  user: string,
   renew: Parameters<KubeconfigOrigin['renewLogin']>[1],
 ): Promise<Fields> {
   const { editProvider } = await import('../../client/kubeconfig-file.ts')
   // kubectl fails at once if it finds its own lock, so that one is held only for the write.
   return await withLock(`${path}.renewal`, async () => {
-    const stored = providerIn(path, name) ?? {}
+    const before = providerIn(path, user) ?? {}
     // A renewal may use up the refresh token, so the file must be known to take the new one.
     const requireStorable = async (): Promise<void> => {
       writing(path, () => accessSync(path, constants.W_OK))
-      await editProvider(path, name, { 'id-token': 'new' }, { isTrial: true })
+      await editProvider(path, { user, before }, { 'id-token': 'new' }, { isTrial: true })
     }
-    const renewed = await renew(stored, requireStorable)
-    if (renewed !== undefined) await editProvider(path, name, renewed)
-    return { ...stored, ...renewed }
+    const renewed = unsaved.get(before['refresh-token']) ?? (await renew(before, requireStorable))
+    if (renewed === undefined) return before
+    unsaved.set(before['refresh-token'], renewed)
+    await editProvider(path, { user, before }, renewed)
+    unsaved.delete(before['refresh-token'])
+    return { ...before, ...renewed }
   })
 }
 
-export const originOf = (files: readonly string[]): KubeconfigOrigin => ({
-  read: () => mergeKubeconfigFiles(files),
-  async renewLogin(name, renew) {
-    const path = files.find((file) => existsSync(file) && providerIn(file, name) !== undefined)
-    if (path === undefined) throw new KubeconfigError(`kubeconfig: users no longer has an entry named ${name}`)
-    return await renewIn(linkTarget(path), name, renew).catch((error: unknown) => {
-      if (!(error instanceof KobeError)) throw error
-      const why = [errorMessage(error), error.why].filter(Boolean).join(': ')
-      throw new KubeconfigError(`kubeconfig: the ID token needs a renewal, which cannot be stored: ${why}`)
-    })
-  },
-})
+const notStorable = (why: string): KubeconfigError =>
+  new KubeconfigError(`kubeconfig: the ID token needs a renewal, which cannot be saved: ${why}`, {
+    fix: 'use a kubeconfig file that Kobe can write to',
+  })
+
+export function originOf(files: readonly string[]): KubeconfigOrigin {
+  // A pipe, as from `<(...)`, can be read only once.
+  const lasting = (): string[] => files.filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
+  return {
+    read: () => mergeKubeconfigFiles(lasting()),
+    async renewLogin(user, renew) {
+      const path = lasting().find((file) => providerIn(file, user) !== undefined)
+      if (path === undefined) throw notStorable(`no file has the user ${user}`)
+      return await renewIn(linkTarget(path), user, renew).catch((error: unknown) => {
+        throw error instanceof KobeError ? notStorable([error.message, error.why].filter(Boolean).join(': ')) : error
+      })
+    },
+  }
+}

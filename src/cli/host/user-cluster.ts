@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { someOf } from '../../base/some-of.ts'
-import { KubeconfigError, LOG_IN } from '../../kube/client/connection.ts'
+import { KubeconfigError, loginFixOf } from '../../kube/client/connection.ts'
 import type { ClosableKubeClient, KubeClientOptions } from '../../kube/client/kube-client.ts'
 import { KUBECTL_PATIENCE } from '../../kube/client/kube-client.ts'
 import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
@@ -88,10 +88,10 @@ export function clusterError({ context, server }: UserCluster, cause: unknown, i
   if (!isKubeError(cause)) return cause
   const what = `cannot use the cluster of context ${context} at ${server}`
   if (cause.cause instanceof KubeconfigError)
-    return new UserError(what, { why: cause.cause.message, fix: LOG_IN, exitCode: EXIT.auth, cause })
+    return new UserError(what, { why: cause.cause.message, fix: loginFixOf(cause), exitCode: EXIT.auth, cause })
   const fixes: Partial<Record<KubeErrorCode, string>> = {
     Forbidden: ifForbidden,
-    Unauthorized: LOG_IN,
+    Unauthorized: loginFixOf(cause),
     Gone: 'the API server keeps discarding a list before its last page is read: try again, or from a faster connection',
     TooManyRequests: 'the API server is throttling requests: try again later',
   }

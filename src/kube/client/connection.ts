@@ -47,13 +47,29 @@ export type CredentialSource = Pick<Connection, 'credentials' | 'rejected'>
 export class KubeconfigError extends Error {
   override readonly name = 'KubeconfigError'
   readonly code = 'InvalidKubeconfig'
+  /** What to do about credentials that cannot be had, if a new login would not help. */
+  readonly fix: string | undefined
+
+  constructor(message: string, { fix, ...options }: ErrorOptions & { readonly fix?: string | undefined } = {}) {
+    super(message, options)
+    this.fix = fix
+  }
 }
 
 /** Returns true if a request has failed because there were no credentials, or because the server has rejected them. */
 export const isLoginError = (error: unknown): boolean =>
   isKubeError(error) && (error.code === 'Unauthorized' || error.cause instanceof KubeconfigError)
 
-export const LOG_IN = 'log in again, and check the result with `kubectl get nodes`'
+const LOG_IN = 'log in again, and check the result with `kubectl get nodes`'
 
-/** The advice of a process that keeps waiting for the login. */
-export const LOG_IN_ELSEWHERE = 'your login may have expired, so log in again in another terminal'
+const ownFixOf = (error: unknown): string | undefined =>
+  isKubeError(error) && error.cause instanceof KubeconfigError ? error.cause.fix : undefined
+
+/** Returns the advice for a login error. */
+export const loginFixOf = (error: unknown): string => ownFixOf(error) ?? LOG_IN
+
+/** Returns what a process that keeps waiting for the login adds to the message of an error. */
+export const whileWaitingAfter = (error: unknown): string =>
+  isLoginError(error)
+    ? `; ${ownFixOf(error) ?? 'your login may have expired, so log in again in another terminal'}`
+    : ''

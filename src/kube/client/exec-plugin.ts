@@ -35,8 +35,8 @@ interface ExecPlugin {
 
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])
 
-const failure = ({ command }: ExecPlugin, what: string): KubeconfigError =>
-  new KubeconfigError(`kubeconfig: the credential plugin ${command} ${what}`)
+const failure = ({ command }: ExecPlugin, what: string, fix?: string): KubeconfigError =>
+  new KubeconfigError(`kubeconfig: the credential plugin ${command} ${what}`, { fix })
 
 function environmentOf({ exec, cluster }: ExecPlugin, interactive: boolean): NodeJS.ProcessEnv {
   const spec = { interactive, ...(exec['provideClusterInfo'] === true && { cluster }) }
@@ -61,7 +61,7 @@ const isInteractive = ({ exec, console }: ExecPlugin): boolean =>
 async function run(plugin: ExecPlugin): Promise<Issued> {
   const { command, exec, console } = plugin
   const refusal = refusalByKuberc(command)
-  if (refusal !== undefined) throw failure(plugin, refusal)
+  if (refusal !== undefined) throw failure(plugin, refusal, 'allow the plugin in that file, or use another kubeconfig')
   const interactive = isInteractive(plugin)
   if (console !== undefined && !interactive && exec['interactiveMode'] === 'Always')
     throw failure(plugin, 'needs a terminal, because its interactiveMode is Always')

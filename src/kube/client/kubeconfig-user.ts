@@ -103,6 +103,8 @@ function withHeaders(source: CredentialSource, headers: Credentials['headers']):
 interface UserContext {
   /** The name of the user's entry. */
   readonly name: string
+  /** Reads the kubeconfig again, and reports whether the context still leads to the same server. */
+  isSameServer(): boolean
   /** Whether the server's address begins with `https`. */
   readonly isTls: boolean
   readonly source: KubeconfigSource
@@ -112,10 +114,13 @@ interface UserContext {
   readonly console: PluginConsole | undefined
 }
 
-function ownCredentials(user: Fields, { name, source, cluster, ca, clock, console }: UserContext): CredentialSource {
+function ownCredentials(
+  user: Fields,
+  { name, isSameServer, source, cluster, ca, clock, console }: UserContext,
+): CredentialSource {
   if (user['auth-provider'] && !text(user, 'token')) {
     const [login, keyPair] = [
-      oidcCredentials({ name, user }, source, clock),
+      oidcCredentials({ name, user, isSameServer }, source, clock),
       keyPairOf(user, readerOf(source.directory), clock),
     ]
     return { ...login, credentials: async () => ({ ...(await login.credentials()), ...(await keyPair.get()) }) }

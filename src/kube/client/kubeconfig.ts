@@ -155,19 +155,19 @@ function loginOf(config: Fields): Login {
 function followingOrigin(
   { origin }: KubeconfigSource,
   config: Fields,
-  credentialsOf: (login: Login) => CredentialSource,
+  credentialsOf: (login: Login, isSameServer: () => boolean) => CredentialSource,
 ): CredentialSource {
   let login = loginOf(config)
-  let source = credentialsOf(login)
+  const readLogin = (): Login =>
+    loginOf({ ...parseKubeconfig({ text: origin?.read() ?? '' }), 'current-context': config['current-context'] })
+  const isSameServer = (): boolean => readLogin().server === login.server
+  let source = credentialsOf(login, isSameServer)
   if (origin === undefined) return source
   const readAgain = (): void => {
     try {
-      const stored = loginOf({
-        ...parseKubeconfig({ text: origin.read() }),
-        'current-context': config['current-context'],
-      })
+      const stored = readLogin()
       if (stored.server !== login.server || isDeepStrictEqual(stored, login)) return
-      source = credentialsOf(stored)
+      source = credentialsOf(stored, isSameServer)
       login = stored
     } catch (error) {
       // Another program may be in the middle of writing the file. The request reports its own failure.
@@ -210,8 +210,17 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock, con
     trust,
     proxy: proxyOf(proxyUrl),
     proxyUrl,
-    ...followingOrigin(source, config, ({ name, user }) =>
-      credentialsOfUser(user, { name, isTls: protocol === 'https:', source, cluster, ca: trust.ca, clock, console }),
+    ...followingOrigin(source, config, ({ name, user }, isSameServer) =>
+      credentialsOfUser(user, {
+        name,
+        isSameServer,
+        isTls: protocol === 'https:',
+        source,
+        cluster,
+        ca: trust.ca,
+        clock,
+        console,
+      }),
     ),
   })
 }

@@ -1,5 +1,6 @@
 /** Provides the ID token of a kubeconfig user with `auth-provider: oidc`, and renews it with the refresh token, as kubectl does. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { isRecord } from '../../base/is-record.ts'
 import { parseJson } from '../../base/parse-json.ts'
 import type { Clock } from '../clock.ts'
@@ -24,9 +25,11 @@ const issued = (idToken: string, expiresAt: number): Issued => ({
   expiresAt,
 })
 
+const issuerOf = (config: Fields): unknown[] => [config['idp-issuer-url'], config['client-id']]
+
 /** @throws KubeconfigError if the provider is not `oidc`. */
 export function oidcCredentials(
-  { name, user }: { readonly name: string; readonly user: Fields },
+  { name, user, isSameServer }: { readonly name: string; readonly user: Fields; isSameServer(): boolean },
   { origin, directory }: KubeconfigSource,
   clock: Clock,
 ): CredentialSource {
@@ -48,6 +51,10 @@ export function oidcCredentials(
       return !wasUsed && clock.now() < dueAt(idToken)
     }
     const renew = async (stored: Fields, requireStorable: () => Promise<void>): Promise<Fields | undefined> => {
+      if (!isSameServer() || !isDeepStrictEqual(issuerOf(stored), issuerOf(config)))
+        throw new KubeconfigError(`kubeconfig: the user ${name} now belongs to another server or issuer`, {
+          fix: 'restore the kubeconfig of this cluster',
+        })
       if (isUsable(stored)) return undefined
       await requireStorable()
       const { refreshTokens } = await import('./oidc-refresh.ts')
@@ -57,7 +64,9 @@ export function oidcCredentials(
     }
     const current = previous === undefined && isUsable(config) ? config : await origin?.renewLogin(name, renew)
     const idToken = text(current ?? {}, 'id-token') ?? ''
+    if (idToken === '')
+      throw new KubeconfigError('kubeconfig: the issuer has sent no ID token; a login needs the scope openid')
     return issued(idToken, dueAt(idToken, receivedAt))
   }
-  return sharedLogin([name, config['idp-issuer-url'], config['client-id']], issue, clock)
+  return sharedLogin([name, issuerOf(config)], issue, clock)
 }

@@ -1,49 +1,49 @@
-/** Exchanges the refresh token of a kubeconfig's `auth-provider` for new tokens. The module is loaded only when one is needed. */
+/**
+ * Exchanges the refresh token of a kubeconfig's `auth-provider` for new tokens. As in kubectl, the new ID token is left to the API
+ * server to judge. A library that validates it would discard the new refresh token too, after the issuer has cancelled the old one.
+ */
 
-import * as oidc from 'openid-client'
 import { errorMessage } from '../../base/error-message.ts'
+import { parseJson } from '../../base/parse-json.ts'
 import { isPrivateChannel } from '../../net/private-channel.ts'
-import { environmentProxy, request, shownUrl } from '../../net/request.ts'
+import { environmentProxy, type RequestOptions, request, shownUrl } from '../../net/request.ts'
 import { KubeconfigError } from './connection.ts'
-import { type Fields, text } from './kubeconfig-fields.ts'
+import { type Fields, fieldsOf, text } from './kubeconfig-fields.ts'
 
-const TIMEOUT_SECONDS = 15
+const TIMEOUT_MS = 15_000
 const MAX_RESPONSE_BYTES = 2 ** 20
+const CHECK_ISSUER = 'check that the issuer works and can be reached; a private CA belongs in idp-certificate-authority'
 
-/** `fetch` would ignore the proxy variables and the issuer's CA. */
-const sendingWith =
-  (ca: string | undefined): oidc.CustomFetch =>
-  async (url, { headers, body, signal = AbortSignal.timeout(TIMEOUT_SECONDS * 1000) }) => {
-    if (!isPrivateChannel(url)) throw new Error(`${shownUrl(url)} is not an https URL`)
-    const proxy = environmentProxy(new URL(url))
-    const sent = { headers, body: body ? String(body) : undefined, signal }
-    const response = await request(url, { ...sent, proxy, ca, maxResponseBytes: MAX_RESPONSE_BYTES })
-    const type = { 'content-type': String(response.headers['content-type']) }
-    return new Response(response.text || null, { status: response.status, headers: type })
-  }
-
-async function grant(config: Fields, ca: string | undefined, authentication: oidc.ClientAuth): Promise<Fields> {
-  const [issuer = '', clientId = '', refreshToken = ''] = ['idp-issuer-url', 'client-id', 'refresh-token'].map((name) =>
-    text(config, name),
-  )
-  // The library's https check is turned off, because `sendingWith` has its own, which allows plain http on loopback.
-  const options = {
-    [oidc.customFetch]: sendingWith(ca),
-    execute: [oidc.allowInsecureRequests],
-    timeout: TIMEOUT_SECONDS,
-  }
-  // The API server judges the token's times. To refuse it here for a wrong clock would lose the new refresh token.
-  const client = { [oidc.clockTolerance]: Number.MAX_SAFE_INTEGER }
-  const server = await oidc.discovery(new URL(issuer), clientId, client, authentication, options)
-  const tokens = await oidc.refreshTokenGrant(server, refreshToken)
-  return { 'id-token': tokens.id_token ?? '', 'refresh-token': tokens.refresh_token ?? refreshToken }
+/** Returns the JSON of the response, which has an `error` if the issuer refuses. @throws Error if the issuer does not work */
+async function ask(url: string, options: Pick<RequestOptions, 'ca' | 'body' | 'headers'>): Promise<Fields> {
+  if (!URL.canParse(url) || !isPrivateChannel(url)) throw new Error(`"${shownUrl(url)}" is not an https URL`)
+  const limits = { signal: AbortSignal.timeout(TIMEOUT_MS), maxResponseBytes: MAX_RESPONSE_BYTES }
+  const { status, text: body } = await request(url, { ...options, ...limits, proxy: environmentProxy(new URL(url)) })
+  const answer = fieldsOf(parseJson(body))
+  if (status === 200 || ([400, 401].includes(status) && text(answer, 'error'))) return answer
+  throw new Error(`it answers with status ${status}`)
 }
 
-function causeOf(error: unknown): string {
-  if (error instanceof oidc.ResponseBodyError) return [error.error, error.error_description].filter(Boolean).join(': ')
-  const cause = error instanceof Error ? error.cause : undefined
-  if (cause instanceof Response) return `it answers with status ${cause.status}`
-  return errorMessage(cause instanceof Error ? cause : error)
+interface Client {
+  readonly issuer: string
+  readonly id: string
+  readonly secret: string | undefined
+  readonly ca: string | undefined
+}
+
+async function grant({ issuer, id, secret, ca }: Client, refreshToken: string): Promise<Fields> {
+  const discovery = await ask(`${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`, { ca })
+  const post = (form: Record<string, string>, headers: Record<string, string> = {}): Promise<Fields> =>
+    ask(text(discovery, 'token_endpoint') ?? '', {
+      ca,
+      headers: { 'content-type': 'application/x-www-form-urlencoded', accept: 'application/json', ...headers },
+      body: String(new URLSearchParams({ grant_type: 'refresh_token', refresh_token: refreshToken, ...form })),
+    })
+  if (secret === undefined) return await post({ client_id: id })
+  const answer = await post({}, { authorization: `Basic ${btoa([id, secret].map(encodeURIComponent).join(':'))}` })
+  // A kubeconfig does not say where the issuer expects the secret, so kubectl tries both places too.
+  const mayWantForm = answer['error'] !== undefined && answer['error'] !== 'invalid_grant'
+  return mayWantForm ? await post({ client_id: id, client_secret: secret }) : answer
 }
 
 /**
@@ -51,19 +51,20 @@ function causeOf(error: unknown): string {
  * @throws KubeconfigError if the issuer cannot be reached, or refuses.
  */
 export async function refreshTokens(config: Fields, ca: string | undefined): Promise<Fields> {
-  const missing = ['refresh-token', 'idp-issuer-url', 'client-id'].find((name) => !text(config, name))
-  if (missing !== undefined)
-    throw new KubeconfigError(`kubeconfig: the ID token is no longer valid, and its auth-provider has no ${missing}`)
+  const [refreshToken = '', issuer = '', id = ''] = ['refresh-token', 'idp-issuer-url', 'client-id'].map((name) => {
+    if (text(config, name)) return text(config, name)
+    throw new KubeconfigError(`kubeconfig: the ID token is no longer valid, and its auth-provider has no ${name}`)
+  })
   const secret = text(config, 'client-secret')
-  try {
-    if (secret === undefined) return await grant(config, ca, oidc.None())
-    // A kubeconfig does not say where the issuer expects the secret, so kubectl tries both places too.
-    return await grant(config, ca, oidc.ClientSecretBasic(secret)).catch((error: unknown) => {
-      if (!(error instanceof oidc.ResponseBodyError) || error.error === 'invalid_grant') throw error
-      return grant(config, ca, oidc.ClientSecretPost(secret))
-    })
-  } catch (error) {
-    const issuer = shownUrl(text(config, 'idp-issuer-url') ?? '')
-    throw new KubeconfigError(`kubeconfig: ${issuer} has not renewed the ID token: ${causeOf(error)}`)
+  const failure = (why: string, fix?: string): KubeconfigError => {
+    // Some issuers quote the request in their errors.
+    const shown = why.replaceAll(refreshToken, '...').replaceAll(secret ?? refreshToken, '...')
+    return new KubeconfigError(`kubeconfig: ${shownUrl(issuer)} has not renewed the ID token: ${shown}`, { fix })
   }
+  const answer = await grant({ issuer, id, secret, ca }, refreshToken).catch((error: unknown) => {
+    throw failure(errorMessage(error), CHECK_ISSUER)
+  })
+  if (answer['error'] !== undefined)
+    throw failure([answer['error'], answer['error_description']].filter(Boolean).join(': '))
+  return { 'id-token': text(answer, 'id_token') ?? '', 'refresh-token': text(answer, 'refresh_token') ?? refreshToken }
 }

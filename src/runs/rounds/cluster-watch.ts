@@ -13,7 +13,7 @@ import type { Trouble } from '../../core/maintain/rounds/judge-cluster.ts'
 import type { ClusterState } from '../../core/maintain/rounds/plan-round.ts'
 import { failureOfRun } from '../../core/maintain/rounds/round-mark.ts'
 import { sameStatus } from '../../core/status-equality.ts'
-import { isLoginError, LOG_IN_ELSEWHERE } from '../../kube/client/connection.ts'
+import { isLoginError, whileWaitingAfter } from '../../kube/client/connection.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Caller, RunCluster } from '../caller.ts'
 import { updateHistory } from '../history-store.ts'
@@ -161,7 +161,7 @@ export class ClusterWatch {
   #noteFailure(error: unknown): void {
     if (!isKubeError(error)) throw error
     this.isLoggedOut = isLoginError(error)
-    this.#error = errorMessage(error) + (this.isLoggedOut ? `; ${LOG_IN_ELSEWHERE}` : '')
+    this.#error = errorMessage(error) + whileWaitingAfter(error)
     if (isKubeError(error, 'Forbidden')) this.#denial = error
   }
 }

@@ -26,6 +26,7 @@ import type { NodesObserved } from '../model.ts'
 import type { ForeseenGap } from '../state/cluster-insight.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { dryRun } from './dry-run.ts'
+import { lifecycleNotes } from './plan-notes.ts'
 import { consequenceOf } from './planned-pods.ts'
 import { alreadyShort, foresee, interceptedEvictions, JOB_FIX, unrecoverable } from './planned-workloads.ts'
 import { type PredictedBatch, predictBatches } from './predict-batches.ts'
@@ -116,6 +117,9 @@ export function checkCluster(observed: Observed, now: number, selector?: NodeSel
       ...interceptedEvictions(facts, pods),
       ...suspectNodes(observed),
       ...excludedNodes(observed),
+      ...members.flatMap((one) =>
+        lifecycleNotes([one]).map(({ reason, message }) => ({ node: one.name, reason, message })),
+      ),
     ],
     gaps: allGaps.filter(({ workload }) => !addOns.has(workload)),
     addOns: allGaps.filter(({ workload }) => addOns.has(workload)),

@@ -174,7 +174,7 @@ function responderNotes(facts: RunFacts, planned: readonly ClusterNode[]): Note[
 /** Since Kubernetes 1.37, an administrator or a tool such as `kubectl drain` can announce its work on a node with these conditions. */
 const WORK_CONDITIONS = ['DrainInProgress', 'MaintenanceInProgress']
 
-function lifecycleNotes(planned: readonly ClusterNode[]): Note[] {
+export function lifecycleNotes(planned: readonly ClusterNode[]): Note[] {
   return WORK_CONDITIONS.flatMap((condition) => {
     const busy = planned.filter(({ node }) =>
       node?.conditions?.some(({ type, status }) => type === condition && status === 'True'),

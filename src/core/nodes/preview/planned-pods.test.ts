@@ -188,3 +188,11 @@ test('a scheduling group makes a placement unknown, and the plan names responder
     expect.stringContaining('DrainInProgress says that somebody else is working on w1'),
   ])
 })
+
+test('a check names a node on which somebody else is working', () => {
+  const [first, ...others] = WORKERS.map((name) => aMember(name))
+  const node = { ...first!.node!, conditions: [{ type: 'MaintenanceInProgress', status: 'True' }] as const }
+  expect(checkCluster(observe({}, [{ ...first!, node }, ...others]), T0).warnings).toMatchObject([
+    { node: 'w1', message: expect.stringContaining('MaintenanceInProgress') },
+  ])
+})

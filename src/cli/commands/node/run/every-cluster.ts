@@ -137,7 +137,8 @@ function requireAnswers(rows: readonly ClusterRow[]): void {
   if (first === undefined) return
   const isLoggedOut = first.state === 'Unauthorized'
   throw new UserError(`cannot read ${silent.map(({ context }) => context).join(', ')}`, {
-    fix: `${isLoggedOut ? 'log in again, and check the result' : 'check the connection'} with \`kubectl --context ${asTyped(first.context)} get nodes\``,
+    why: first.why,
+    fix: `${isLoggedOut ? 'check the login' : 'check the connection'} with \`kubectl --context ${asTyped(first.context)} get nodes\``,
     exitCode: isLoggedOut ? EXIT.auth : EXIT.unavailable,
   })
 }
