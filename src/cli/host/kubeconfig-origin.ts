@@ -1,6 +1,7 @@
 /** Lets a client read the user's kubeconfig files again, and store a renewed ID token in them. */
 
 import { accessSync, constants, statSync } from 'node:fs'
+import { errorMessage } from '../../base/error-message.ts'
 import { KobeError } from '../../client/errors.ts'
 import { linkTarget, withLock, writing } from '../../client/save-file.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
@@ -16,6 +17,9 @@ function providerIn(path: string, name: string): Fields | undefined {
     .find((one) => one['name'] === name)
   return entry && fieldsOf(fieldsOf(fieldsOf(entry['user'])['auth-provider'])['config'])
 }
+
+const describe = (error: unknown): string =>
+  [errorMessage(error), error instanceof KobeError && error.why].filter(Boolean).join(': ')
 
 /** The tokens that could not be saved, by the refresh token that they have replaced. The next attempt saves them, and spends nothing. */
 const unsaved = new Map<unknown, Fields>()
@@ -37,7 +41,14 @@ async function renewIn(
     const renewed = unsaved.get(before['refresh-token']) ?? (await renew(before, requireStorable))
     if (renewed === undefined) return before
     unsaved.set(before['refresh-token'], renewed)
-    await editProvider(path, { user, before }, renewed)
+    await editProvider(path, { user, before }, renewed).catch((error: unknown) => {
+      throw new KubeconfigError(
+        `kubeconfig: the renewed tokens were not saved, so the refresh token in the file may be spent: ${describe(error)}`,
+        {
+          fix: 'make room for the file; if Kobe has exited by then, log in again',
+        },
+      )
+    })
     unsaved.delete(before['refresh-token'])
     return { ...before, ...renewed }
   })
@@ -55,9 +66,9 @@ export function originOf(files: readonly string[]): KubeconfigOrigin {
     read: () => mergeKubeconfigFiles(lasting()),
     async renewLogin(user, renew) {
       const path = lasting().find((file) => providerIn(file, user) !== undefined)
-      if (path === undefined) throw notStorable(`no file has the user ${user}`)
+      if (path === undefined) throw notStorable(`the user ${user} is in no regular file`)
       return await renewIn(linkTarget(path), user, renew).catch((error: unknown) => {
-        throw error instanceof KobeError ? notStorable([error.message, error.why].filter(Boolean).join(': ')) : error
+        throw error instanceof KobeError ? notStorable(describe(error)) : error
       })
     },
   }

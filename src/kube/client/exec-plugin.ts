@@ -61,7 +61,8 @@ const isInteractive = ({ exec, console }: ExecPlugin): boolean =>
 async function run(plugin: ExecPlugin): Promise<Issued> {
   const { command, exec, console } = plugin
   const refusal = refusalByKuberc(command)
-  if (refusal !== undefined) throw failure(plugin, refusal, 'allow the plugin in that file, or use another kubeconfig')
+  if (refusal !== undefined)
+    throw failure(plugin, refusal, 'edit that file so that it allows the plugin, or use another kubeconfig')
   const interactive = isInteractive(plugin)
   if (console !== undefined && !interactive && exec['interactiveMode'] === 'Always')
     throw failure(plugin, 'needs a terminal, because its interactiveMode is Always')
