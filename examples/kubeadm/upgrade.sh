@@ -25,10 +25,11 @@ install_program() {
 }
 
 # Reads a unified diff of manifests, and prints the flags and proxy variables that it removes or changes. Values may be secret.
+# It leaves out etcd, which only kubeadm 1.38 and later show, and as if each member were the first of a new cluster.
 dropped_in_diff() {
   awk '
     /^--- / { file = $2; next }
-    /^[-+]/ {
+    /^[-+]/ && file !~ /etcd\.yaml$/ {
       line = substr($0, 2)
       sub(/^[ \t]*(- +)?/, "", line)
       gsub(/["\047]/, "", line)
@@ -39,7 +40,7 @@ dropped_in_diff() {
     }'
 }
 
-# `kubeadm upgrade diff` leaves out etcd. Prints those of its flags that neither kubeadm nor the configuration sets.
+# Prints those of etcd's flags that neither kubeadm nor the configuration sets.
 dropped_from_etcd() {
   own='name|data-dir|snapshot-count|feature-gates|(listen|advertise|initial)-.*|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth)'
   own="$own|experimental-initial-corrupt-check|(experimental-)?watch-progress-notify-interval"
