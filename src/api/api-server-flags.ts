@@ -69,15 +69,21 @@ const IN_SOME_VERSIONS: Readonly<Record<string, { readonly since?: number; reado
   'coordinated-leadership-renew-deadline': { since: 34 },
   'coordinated-leadership-retry-period': { since: 34 },
   'disable-http2-serving': { since: 31 },
+  'disable-pod-subresources': { since: 38 },
   'emulated-version': { since: 31 },
   'emulation-forward-compatible': { since: 33 },
+  'enable-endpoint-load-metrics': { since: 38 },
   'enable-logs-handler': { since: 33 },
   'log-text-info-buffer-size': { since: 30 },
   'log-text-split-stream': { since: 30 },
+  'min-compatibility-version': { since: 35 },
   'requestheader-uid-headers': { since: 32 },
   'runtime-config-emulation-forward-compatible': { since: 33 },
   'service-account-signing-endpoint': { since: 32 },
+  'storage-compression-config': { since: 38 },
   'storage-initialization-timeout': { since: 31 },
+  'tls-curve-preferences': { since: 36 },
+  'watch-cache-max-events': { since: 38 },
 }
 
 /**

@@ -1,8 +1,10 @@
 /** An etcd with mutual TLS in a pod, and its KobeStore. */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { releaseOf } from '../../../../src/backends/vkobe/versions.ts'
 import { createPki } from '../../../../src/pki/index.ts'
-import { CONTROL_NODE, NAMESPACE, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
+import { CONTROL_NODE, NAMESPACE, VERSIONS, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
 
 /** Returns the flags with which etcdctl reaches it from this machine. */
 export async function startStore(
@@ -55,7 +57,7 @@ const etcdPod = (secretName: string): object => ({
   containers: [
     {
       name: 'etcd',
-      image: 'registry.k8s.io/etcd:3.6.5-0',
+      image: `registry.k8s.io/etcd:${releaseOf(VERSIONS.upstream)?.etcd}`,
       command: [
         'etcd',
         '--data-dir=/data/etcd',
