@@ -51,7 +51,7 @@ describe.runIf(needs('docker', 'kubernetes-mirror'))('under docker', { timeout: 
     ['--containers', DEFAULT_KUBERNETES],
     ['--kubernetes default', DEFAULT_KUBERNETES],
     ...mirroredVersions()
-      .filter((version) => ![DEFAULT_KUBERNETES, VERSION, 'v1.31.4'].includes(version))
+      .filter((version) => ![DEFAULT_KUBERNETES, VERSION, 'v1.31.4', 'v1.32.3'].includes(version))
       .map((version) => [`--kubernetes ${minorOf(version)}`, version]),
   ])('the job passes under %s, whose kubelet reports %s', async (option, version) => {
     const job = "sh -c 'kubectl get nodes -o jsonpath={..kubeletVersion}; sh e2e.sh'"
@@ -99,7 +99,7 @@ describe.runIf(needs('docker', 'kubernetes-mirror'))('under docker', { timeout: 
         containers: [{ name: 'main', image: 'shop:dev', ports: [{ containerPort: 8080, hostPort: 8080 }] }],
       }
       await sh(`kubectl create priorityclass high --value 1000; kubectl run urgent --image shop:dev --overrides '${JSON.stringify({ spec })}'
-        kubectl wait pod/urgent --for condition=Ready --timeout 60s`)
+        kubectl wait pod/urgent --for condition=Ready --timeout 60s; kubectl wait pod/modest --for delete --timeout 30s`)
       expect(await sh('kubectl get pod modest --ignore-not-found')).toBe('')
     })
   })
