@@ -11,15 +11,15 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
   OldPoolGrows:
     'Keep the old pool from growing, abort the run, and start a new one. Or resume with `--allow-pool-growth`. See [the details](autoscalers.md#nodes-that-join-during-an-operation).',
   PodsPending:
-    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](../guides/keep-services-up.md#waiting-for-evicted-workloads).',
+    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](pods-and-data.md#waiting-for-evicted-workloads).',
   PodsFailing:
-    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](../guides/keep-services-up.md#waiting-for-evicted-workloads).',
+    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](pods-and-data.md#waiting-for-evicted-workloads).',
   PodsNotReady:
-    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](../guides/keep-services-up.md#waiting-for-evicted-workloads).',
+    'Fix the cause that the message quotes. Starting another operation does not skip this wait. See [the details](pods-and-data.md#waiting-for-evicted-workloads).',
   DamageRemains:
-    'An earlier operation left a workload with too few Ready pods. Repair it, or use `--accept-damage`. See [the details](../guides/keep-services-up.md#repeat-a-failed-operation).',
+    'An earlier operation left a workload with too few Ready pods. Repair it, or use `--accept-damage`. See [the details](pods-and-data.md#repeat-a-failed-operation).',
   PodMustStay:
-    'Evicting the named pod would harm its workload. Apply [the fix for the quoted cause](../guides/keep-services-up.md#successors-that-would-be-refused-or-do-harm), or keep the pod from [coming back to its node](safeguards.md#pods-that-come-back).',
+    'Evicting the named pod would harm its workload. Apply [the fix for the quoted cause](pods-and-data.md#successors-that-would-be-refused-or-do-harm), or keep the pod from [coming back to its node](safeguards.md#pods-that-come-back).',
   NodeSuspect:
     'Your change has probably broken the named node. Correct the change, and apply it again. See [the details](safeguards.md#after-the-failure).',
   NodeLacksResources:
@@ -31,7 +31,7 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
   NodeWriteRefused:
     'Allow Kobe to change the named Node, or exempt Kobe from the admission rule that the message quotes.',
   BudgetClosed:
-    'Check the operator that manages it, or raise `nodeTimeout`. See [the details](../guides/keep-services-up.md#databases).',
+    'Check the operator that manages it, or raise `nodeTimeout`. See [the details](pods-and-data.md#databases).',
   PreflightFailed: 'Repair or remove the named nodes that are down.',
   BudgetSpent: 'Repair or remove the named nodes that are down.',
   QuorumAtRisk: 'Repair or remove the unhealthy member of etcd.',
@@ -78,13 +78,13 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
   InsufficientCapacity: 'Free some capacity at the provider.',
   SettingsNotTaken: "The machine still reports other settings than you asked for. Read the provider's log.",
   HealthCheckFailing:
-    'Fix what the check found, or use `--skip-check <name>`. See [the details](../guides/stop-when-service-suffers.md#health-checks-of-a-rollout).',
+    'Fix what the check found, or use `--skip-check <name>`. See [the details](health-checks.md#health-checks-of-a-rollout).',
   HealthCheckPending:
-    'Fix what the check found, or use `--skip-check <name>`. See [the details](../guides/stop-when-service-suffers.md#health-checks-of-a-rollout).',
+    'Fix what the check found, or use `--skip-check <name>`. See [the details](health-checks.md#health-checks-of-a-rollout).',
   RecoveryCheckFailing:
-    'A check that must pass between nodes, such as one for storage, still fails. Wait until it passes, or raise its recovery timeout. See [the details](../guides/stop-when-service-suffers.md#recovery-checks).',
+    'A check that must pass between nodes, such as one for storage, still fails. Wait until it passes, or raise its recovery timeout. See [the details](health-checks.md#recovery-checks).',
   NodeCheckFailing:
-    'A check that must pass between nodes, such as one for storage, still fails. Wait until it passes, or raise its recovery timeout. See [the details](../guides/stop-when-service-suffers.md#recovery-checks).',
+    'A check that must pass between nodes, such as one for storage, still fails. Wait until it passes, or raise its recovery timeout. See [the details](health-checks.md#recovery-checks).',
   SelectorRefused:
     'Look for a misspelt node, group or check in your request. `kobe cluster show` lists the valid names.',
   ClusterBusy:
