@@ -1,4 +1,7 @@
-/** Checks an applied object against its schema, which is required to identify its fields. */
+/**
+ * Checks an applied object against its schema, which is required to identify its fields.
+ * If an object has several unknown fields, the error names the first of them.
+ */
 import { rounded } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { FieldsError, itemElement } from './item-element.ts'

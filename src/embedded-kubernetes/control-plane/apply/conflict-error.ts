@@ -1,4 +1,7 @@
-/** Builds the 409 error for an apply that would change fields that other managers own. */
+/**
+ * Builds the 409 error for an apply that would change fields that other managers own.
+ * The conflicts are sorted, whereas kube-apiserver's order is random.
+ */
 import { ApiError } from '../errors.ts'
 import { type ManagerId, managerKey } from './managed-fields.ts'
 import { type PathElement, pathText } from './path-element.ts'

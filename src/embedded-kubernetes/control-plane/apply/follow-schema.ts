@@ -1,4 +1,7 @@
-/** When a schema makes a field atomic, the owners of its parts become owners of the whole field. */
+/**
+ * When a schema makes a field atomic, the owners of its parts become owners of the whole field.
+ * This happens only on the next apply, whereas kube-apiserver does it on any write.
+ */
 import type { JsonObject } from '../schema/json.ts'
 import { type FieldSet, isEmptySet, LEAF } from './field-set.ts'
 import type { Managers } from './managed-fields.ts'

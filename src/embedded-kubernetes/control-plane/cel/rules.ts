@@ -3,6 +3,7 @@
  * order. A transition rule, which uses `oldSelf`, is skipped where there is no old value, unless it sets
  * `optionalOldSelf`. If any other rule is false for a value that an update leaves unchanged, that is not an error.
  * Kubernetes calls this validation ratcheting.
+ * Unlike kube-apiserver, this server sends no warning about such a value.
  */
 
 import type { Steps } from '../../../base/steps.ts'

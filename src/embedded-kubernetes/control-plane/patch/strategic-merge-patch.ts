@@ -2,6 +2,7 @@
  * Applies a strategic merge patch, which is a merge patch that learns from the kind's schema which lists are merged by
  * key. Within each object it handles `$patch` first, then `$retainKeys`, then the lists with `$setElementOrder`, and
  * then the other fields `[k8s docs: Update API Objects in Place Using kubectl patch]`.
+ * If the result has an unknown field, the error shows the whole patch, whereas kube-apiserver shows what remains of it.
  */
 import { cloneJson, isDeeperThan, isObject, type JsonObject, MAX_DEPTH, setOwn } from '../schema/json.ts'
 import type { ResolveRef, Schema } from '../schema/schema.ts'

@@ -1,4 +1,7 @@
-/** Keeps the rules of each ClusterRole with an `aggregationRule` equal to the combined rules of the ClusterRoles that it selects. */
+/**
+ * Keeps the rules of each ClusterRole with an `aggregationRule` equal to the combined rules of the ClusterRoles that it selects.
+ * The rules are filled in as part of the write, whereas Kubernetes fills them in a moment later.
+ */
 
 import { type LabelSelector, selectorMatches } from '../../../base/label-selector.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'

@@ -85,5 +85,8 @@ export function generateName(prefix: string): string {
 /** The ConfigMap in which each namespace finds the cluster's CA. */
 export const ROOT_CA = 'kube-root-ca.crt'
 
-/** The ConfigMap from which aggregated API servers read the CAs of the clients that they should trust. */
+/**
+ * The ConfigMap from which aggregated API servers read the CAs of the clients that they should trust.
+ * It is created only with the first request for ConfigMaps in `kube-system`.
+ */
 export const AUTHORITIES = { namespace: 'kube-system', name: 'extension-apiserver-authentication' }

@@ -1,6 +1,7 @@
 /**
  * Accepts WebSockets, over which Java clients and browsers watch and read logs. The `ws` library is loaded for the
  * first such connection.
+ * A watch without an `Origin` header is served, whereas kube-apiserver answers 403.
  */
 import type { EventEmitter } from 'node:events'
 import type { IncomingMessage } from 'node:http'

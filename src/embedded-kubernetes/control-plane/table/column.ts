@@ -1,4 +1,7 @@
-/** Builds the printer columns of built-in kinds. Their names, types and placeholders match kube-apiserver's [k8s printers]. */
+/**
+ * Builds the printer columns of built-in kinds. Their names, types and placeholders match kube-apiserver's [k8s printers].
+ * The descriptions of the columns are shorter than kube-apiserver's, or missing.
+ */
 import { at, fieldsAt, isFields, listAt, numberAt, textAt } from '../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../registry/resource-definition.ts'
 import { age } from './human-duration.ts'

@@ -1,6 +1,8 @@
 /**
  * Manages Secrets of type `kubernetes.io/service-account-token`. Each is filled with a token of the ServiceAccount that
  * its annotation names, and is deleted with that ServiceAccount.
+ * A Secret whose ServiceAccount does not exist yet is kept, and gets its token once the ServiceAccount exists. Unlike
+ * Kubernetes, this server sets no label with the date of a token's last use.
  */
 import type { Core } from '../registry/core.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'

@@ -2,6 +2,7 @@
  * Reserves slots of a caller's lease quota in advance when the caller sends many requests, so that most of them need no
  * write of the admission record. A spare slot is an entry of the record without a lease name. Every replica counts it
  * against the quota until it is used or given back, so the quota is never exceeded.
+ * If a replica crashes, the caller cannot use the slots that the replica has reserved for up to a minute.
  */
 import type { AdmissionEntry } from '../../../core/lease/admission/decide.ts'
 
