@@ -31,14 +31,14 @@ export const NODE_REMEDIES: Partial<Record<keyof typeof NodeReason, string>> = {
   NodeWriteRefused:
     'Allow Kobe to change the named Node, or exempt Kobe from the admission rule that the message quotes.',
   BudgetClosed:
-    'Check the operator that manages it, or raise `nodeTimeout`. See [the details](pods-and-data.md#databases).',
+    'Check the operator that manages it, or raise `nodeTimeout`. See [the details](pods-and-data.md#blocked-nodes).',
   PreflightFailed: 'Repair or remove the named nodes that are down.',
   BudgetSpent: 'Repair or remove the named nodes that are down.',
   QuorumAtRisk: 'Repair or remove the unhealthy member of etcd.',
   WaitingForJobs:
-    'Do nothing. The operation continues when a long job has finished, or a configured pause is over. See [the details](safeguards.md#long-jobs).',
+    'Do nothing. The operation continues when a long job has finished, or a configured pause is over. See [the details](pods-and-data.md#long-jobs).',
   Baking:
-    'Do nothing. The operation continues when a long job has finished, or a configured pause is over. See [the details](safeguards.md#long-jobs).',
+    'Do nothing. The operation continues when a long job has finished, or a configured pause is over. See [the details](pods-and-data.md#long-jobs).',
   NoData:
     "Restore Kobe's access to the cluster or the provider. See [the details](../guides/runbook-rollout-stopped.md#the-operation-does-not-end).",
   NodesLeftOut:
