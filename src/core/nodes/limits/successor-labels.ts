@@ -130,7 +130,8 @@ const copiesLabels = ({ profile, observed }: RunFacts): boolean =>
 
 /**
  * Returns the node's labels that were set by hand and that its pods select, with the taints that keep their room free.
- * The list is empty if Kobe copies them to the replacement.
+ * The list is empty if Kobe copies them to the replacement. A node that has such labels is replaced late, so that
+ * the replacements of other nodes first show whether new nodes come with them.
  */
 export function labelsAtRisk(facts: RunFacts, member: ClusterNode): Need[] {
   const { scheduling } = facts.observed
