@@ -3,6 +3,7 @@
  * template has worked, the pool is refilled from the last template that did, and one member tries the current one.
  * Members of the old template are recycled as outdated only to make room for that member. They have their own failure
  * count and backoff. A pause refills the pool in the same way, but does not try the current template.
+ * Members of the old template are built from scratch, even in a pool with snapshots.
  */
 
 import { parseTimestamp } from '../../api/timestamp.ts'

@@ -97,6 +97,7 @@ function hostTerm(term: PodAffinityTerm, input: PlacementInput): PodAffinityTerm
   return { topologyKey, labelSelector: hostSelector(namespacesOf(term, input), labelSelector) }
 }
 
+/** Resolves a `namespaceSelector` when the pod is copied, so the term does not match namespaces that are created later. */
 function namespacesOf(term: PodAffinityTerm, input: PlacementInput): readonly string[] | 'all' {
   const { namespaces = [], namespaceSelector: selector } = term
   if (selector === undefined) return namespaces.length > 0 ? namespaces : [input.guest.metadata.namespace ?? '']

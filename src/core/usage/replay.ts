@@ -1,6 +1,7 @@
 /**
  * Predicts how a pool with other settings would have served the recorded leases. It imitates `pool/target.ts` and the
  * scale-up and scale-down rules using only counts, because one suggestion takes dozens of replays.
+ * The replay assumes that members start equally fast, however many start together.
  * `test/e2e/pools/sizing.test.ts` compares it with the real controllers. Times are in seconds.
  */
 import type { PoolOptions } from '../pool/resolve-options.ts'

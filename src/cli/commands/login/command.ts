@@ -75,6 +75,7 @@ async function logInAtIssuer(context: CommandContext, target: ApiTarget, isDevic
   const { discoverLogin, inBrowser, onDevice } = await import('./oidc-flows.ts')
   const offer = await discoverLogin(target, context.signal)
   // The old login is revoked before the new one begins. An issuer may revoke the whole grant, and the new login could share that grant.
+  // A user who cancels the new login is therefore logged out.
   const path = loginPath(context.env.configHome, target.endpoint)
   if (readIfIntact(path)?.method === 'oidc') await logOut(context, path)
   const login: OidcLogin = await (isDevice ? onDevice : inBrowser)(context, offer)
