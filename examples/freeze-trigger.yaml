@@ -1,4 +1,4 @@
-# While this ConfigMap exists, Kobe starts work on no further node of the demo cluster. See docs/guides/rotate-nodes.md#triggers.
+# While this ConfigMap exists, Kobe starts work on no further node of the demo cluster. See docs/reference/node-operations.md#triggers.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-# Replaces the workers of the demo cluster in zone c with machines that run image v3. See docs/guides/rotate-nodes.md#triggers.
+# Replaces the workers of the demo cluster in zone c with machines that run image v3. See docs/reference/node-operations.md#triggers.
 apiVersion: v1
 kind: ConfigMap
 metadata:

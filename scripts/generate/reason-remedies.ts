@@ -108,7 +108,7 @@ export const POOL_REMEDIES: Partial<Record<keyof typeof Reason, string>> = {
   AddonNotStarted:
     "An addon's pods do not start. Correct the addon, or undo the upgrade. To upgrade anyway, set the addon's `holdUpgrade` to false.",
   FallbackFailed:
-    'Fix the current template. Kobe can no longer refill the pool from [the last template that worked](pool-upgrades.md#held-upgrades-and-the-fallback).',
+    'Fix the current template. Kobe can no longer refill the pool from [the last template that worked](pool-upgrades.md#waiting-for-a-working-member).',
   NotIsolated:
     "Make the host's network plugin enforce NetworkPolicies, or [accept the risk](../guides/vkobe.md#network-policies).",
   Stranded:

@@ -30,7 +30,7 @@ const TITLES = [
   'Cluster far cannot be read',
   'The rollout of cluster demo is frozen',
   'Pool dirty has 1 quarantined member',
-  'The upgrade of pool shop is held',
+  'The upgrade of pool shop waits for a working member',
 ]
 
 describe.runIf(needs('chromium'))('what needs a person', { timeout: 2 * PATIENCE_MS }, () => {

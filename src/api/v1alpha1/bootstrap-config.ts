@@ -22,7 +22,7 @@ const BootstrapJobSchema = object('A Job that runs against the new member with i
 })
 
 const BootstrapSpecSchema = object(
-  'The files and job. `{{name}}` is replaced with the parameter of that name. A placeholder without a parameter is left as it is, and an Event reports it.',
+  'The files and job. `{{name}}` is replaced with the parameter of that name. A parameter without a value is left as it is, and an Event reports it.',
   {
     files: defaulted(
       stringMap(

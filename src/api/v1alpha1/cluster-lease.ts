@@ -170,7 +170,7 @@ const LeaseStatusSchema = object('Observed state of the lease.', {
   extensionsCount: defaulted(count('How many times the lease was extended.'), 0),
   extensionKeys: optional(
     list(
-      'Marks of the latest extensions that had an idempotency key, so that a repeated request adds no more time.',
+      'Records of the latest extensions that had an idempotency key, so that a repeated request adds no more time.',
       text('A hash of the key, and the added milliseconds.', { maxLength: 64 }),
       { maxItems: MAX_EXTENSION_KEYS },
     ),

@@ -213,7 +213,7 @@ export const AddonsSchema = keyedList('Addons to install into each member, in th
 
 const BootstrapRefSchema = object('One BootstrapConfig and its parameters.', {
   name: name('Name of a BootstrapConfig in the same namespace.'),
-  params: defaulted(stringMap('Values for the `{{name}}` placeholders of the BootstrapConfig.'), {}),
+  params: defaulted(stringMap('Values for the `{{name}}` parameters of the BootstrapConfig.'), {}),
   everyMember: optional(
     flag(
       'Runs the bootstrap also in members restored from a snapshot, for example so that each generates its own Secrets.',

@@ -163,7 +163,7 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
     hasStatus: true,
     selectable: ['.status.phase', '.spec.clusterRef.name'],
     columns: [
-      text('Cluster', '.spec.clusterRef.name', 'The target cluster.'),
+      text('Cluster', '.spec.clusterRef.name', 'The cluster that the operation changes.'),
       text('Type', '.spec.type', 'Operation type.'),
       text('Phase', '.status.phase', 'Phase of the operation.'),
       number('Done', '.status.counts.done', 'Nodes that are done.'),

@@ -63,6 +63,6 @@ export const LEASE_REASONS = {
   OnlyStale: 'OnlyStale',
   /** The pool has no free members and cannot create any. */
   PoolExhausted: 'PoolExhausted',
-  /** The pool has fewer usable members than its target. */
+  /** The pool has fewer usable members than it should have. */
   Degraded: 'Degraded',
 } as const

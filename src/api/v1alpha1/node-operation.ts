@@ -141,7 +141,7 @@ const NodeOperationSpecSchema = withRules(
         flag('Allows upgrading a control plane that has too few nodes to keep the API available during the upgrade.'),
       ),
       allowRemovedApis: optional(flag("Skips an Upgrade's check for APIs that the target version no longer serves.")),
-      allowNewTarget: optional(flag('Lets `version` replace the target of an unfinished upgrade.')),
+      allowNewTarget: optional(flag('Lets `version` replace the target version of an unfinished upgrade.')),
       group: optional(name('The worker group to scale. Required with `size` if there are several.', { maxLength: 63 })),
       size: optional(count('For a Scale: the desired number of workers in the group.', { minimum: 1 })),
       nodes: optional(

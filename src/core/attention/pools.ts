@@ -66,7 +66,7 @@ function notice(pool: ClusterPool): Attention[] {
   const entry: Attention = {
     ...about(name),
     severity: 'warning',
-    title: isHeld ? `The upgrade of pool ${name} is held` : `Pool ${name} has a problem`,
+    title: isHeld ? `The upgrade of pool ${name} waits for a working member` : `Pool ${name} has a problem`,
     reason,
     cause,
     // Prefer the time of the first recorded failure. While members keep failing, the Notice condition's reason changes

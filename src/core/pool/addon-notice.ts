@@ -39,7 +39,7 @@ const isHeld = ({ proof, trial }: PoolFacts): boolean => proof.isPending && tria
 export function addonNotStarted(facts: PoolFacts): Note | undefined {
   const cause = causeOf(facts)
   if (cause === undefined) return undefined
-  const held = isHeld(facts) ? '; the upgrade is held' : ''
+  const held = isHeld(facts) ? '; the upgrade is waiting' : ''
   const message = `${withUndo(cause.text + held, facts)}; if the workload need not start, set holdUpgrade: false on ${cause.addon}`
   return { reason: Reason.AddonNotStarted, message, level: 'Warning' }
 }

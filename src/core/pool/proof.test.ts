@@ -70,7 +70,7 @@ describe('an upgrade of a pool with addons', () => {
     expect({ deeds, offered }).toEqual({ deeds: [], offered: [1, 2, 3] })
     expect(findCondition(status.conditions, 'Upgrading')?.reason).toBe('UpgradeHeld')
     expect(notice?.message).toContain(
-      'pool-ci-small-3: addon shop: Deployment shop/web has not started: pod web-1: not found; the upgrade is held; if the workload need not start, set holdUpgrade: false on that addon',
+      'pool-ci-small-3: addon shop: Deployment shop/web has not started: pod web-1: not found; the upgrade is waiting; if the workload need not start, set holdUpgrade: false on that addon',
     )
   })
 

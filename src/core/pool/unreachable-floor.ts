@@ -15,5 +15,5 @@ export function whyFloorUnreachable({ options }: PoolFacts): string | undefined 
       ? `maxSurge is ${maxSurge}, of which ${room} fit under the pool's limit of ${ceiling},`
       : `maxSurge is ${maxSurge}`
   const raise = room < maxSurge ? 'maxClusters' : 'maxSurge'
-  return `${surge} and the floor (${floor}) is not below the warm target (${warm}); raise ${raise} or lower minReadyDuringUpgrade`
+  return `${surge} and minReadyDuringUpgrade (${floor}) is not below the desired number of Ready members (${warm}); raise ${raise} or lower minReadyDuringUpgrade`
 }

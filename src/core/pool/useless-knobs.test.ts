@@ -29,21 +29,21 @@ describe('settings under which no member can be replaced are accepted, and repor
       'no surge and a floor at the size, which is the default',
       { size: 2, upgradePolicy: policy(0) },
       [
-        `${never} maxSurge is 0 and the floor (2) is not below the warm target (2); raise maxSurge or lower minReadyDuringUpgrade`,
+        `${never} maxSurge is 0 and minReadyDuringUpgrade (2) is not below the desired number of Ready members (2); raise maxSurge or lower minReadyDuringUpgrade`,
       ],
     ],
     [
       'no room for the surge under the ceiling',
       { scaling: scaling({ minReady: 2, maxClusters: 2 }) },
       [
-        `${never} maxSurge is 1, of which 0 fit under the pool's limit of 2, and the floor (2) is not below the warm target (2); raise maxClusters or lower minReadyDuringUpgrade`,
+        `${never} maxSurge is 1, of which 0 fit under the pool's limit of 2, and minReadyDuringUpgrade (2) is not below the desired number of Ready members (2); raise maxClusters or lower minReadyDuringUpgrade`,
       ],
     ],
     [
       'a floor above what surge can reach',
       { size: 1, upgradePolicy: policy(1, 2) },
       [
-        `${never} maxSurge is 1 and the floor (2) is not below the warm target (1); raise maxSurge or lower minReadyDuringUpgrade`,
+        `${never} maxSurge is 1 and minReadyDuringUpgrade (2) is not below the desired number of Ready members (1); raise maxSurge or lower minReadyDuringUpgrade`,
       ],
     ],
     ['the defaults say nothing', { size: 2 }, []],

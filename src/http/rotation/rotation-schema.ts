@@ -8,7 +8,7 @@ import { CreateOperationBody } from '../operations/operation-schema.ts'
 import { GroupsBody, OverridesBody } from '../operations/override-fields.ts'
 
 export const RotateBody = object(
-  'The target and pace of a rotation. Unknown fields are rejected.',
+  'The desired settings and the pace of a rotation. Unknown fields are rejected.',
   {
     image: optional(text('The target image. Default: the image and settings that are stored.')),
     groups: Type.Optional<typeof GroupsBody>({

@@ -22,7 +22,7 @@ const PolicyView = object(
     wave: Type.Integer({ description: 'Its wave in the fleet.' }),
     reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
     message: optional(text('What is outdated, and what the next operation waits for.')),
-    settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
+    settledSince: optional(text('Since when the cluster has been up to date and healthy (RFC 3339).')),
     fleetState: optional(choice(FLEET_STATES, 'In a fleet: every state but `Healthy` counts against its limit.')),
     restarting: optional(flag('In a fleet: whether a restart is due or running.')),
     blocked: optional(text('If due work is blocked: since when, and by what.')),

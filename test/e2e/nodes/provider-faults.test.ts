@@ -160,7 +160,7 @@ describe('providers', { timeout: 2 * PATIENCE_MS }, () => {
       expect([cloud.stops, wasCordoned(demo, 'worker-3')]).toEqual([['worker-3'], true])
 
       await demo.patchSpec({ nodeGroups: groupsWith('worker-3', 'LARGE') })
-      await untilPolicy('every node is on target')
+      await untilPolicy('every node is up to date')
     })
   })
 })

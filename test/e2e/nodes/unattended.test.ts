@@ -64,7 +64,7 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
     expect((await demo.cli('cluster show demo')).output).toMatch(/Next window.* in Europe\/Berlin/)
     const opens = Math.ceil(Date.now() / 1_000) * 1_000 + 5_000
     await demo.patchSpec({ policy: { exceptions: closedUntil(opens) } })
-    await untilPolicy('every node is on target')
+    await untilPolicy('every node is up to date')
     const { items } = await demo.client.list(NODE_OPERATIONS)
     expect(items).toMatchObject([{ status: { phase: 'Succeeded', message: '1 node restarted' } }])
     expect(Date.parse(items[0]!.status!.startedAt!)).toBeGreaterThanOrEqual(opens)

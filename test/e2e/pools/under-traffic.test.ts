@@ -104,7 +104,7 @@ describe.runIf(needs('kubectl'))('a changed template', { timeout: 300_000 }, () 
 
     await setPool('held', [settings('2'), app({ values: WRONG_IMAGE })])
     const notice = new RegExp(
-      `${STUCK.source}.*the upgrade is held; .kobe pool undo held. returns to revision 1; .* set holdUpgrade: false`,
+      `${STUCK.source}.*the upgrade is waiting; .kobe pool undo held. returns to revision 1; .* set holdUpgrade: false`,
     )
     await expect.poll(() => noticeOf('held'), POLL).toMatch(notice)
     expect((await kobe.cli('doctor')).stdout.replace(/\s+/g, ' ')).toMatch(STUCK)

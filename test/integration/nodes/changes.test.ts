@@ -271,6 +271,6 @@ test('a node whose receipt was dropped for room is not patched again, unless its
     const question = { change, selection: {}, since: undefined, unfinished: [], now: cell.clock.now() }
     const standings = standingsOf(await listNodesFor(world.api.client(), change), question)
     expect(standings.flatMap(({ name, state }) => (state === 'Done' ? [] : name))).toEqual(['worker-2'])
-    for (const { why } of standings) expect(why).toContain('its receipt is forgotten')
+    for (const { why } of standings) expect(why).toContain('its record of the change is forgotten')
     expect((await run(FIX)).ran).toEqual(['worker-2'])
   }))

@@ -212,6 +212,6 @@ test('the status of a fleet does not call a restarting or rolling cluster settle
   }))
   bench.answers['GET /v1/clusters'] = json(200, { clusters })
   expect((await bench.kobe('node', 'status', '--fleet', 'shop')).stdout).toContain(
-    '1 of 3 clusters on target and healthy',
+    '1 of 3 clusters up to date and healthy',
   )
 })

@@ -68,7 +68,7 @@ export const receiptFor = (node: Node, change: string): Receipt | undefined =>
 export const mayHaveForgotten = (node: Node, change: string): boolean =>
   receiptsOf(node).length >= MAX_RECEIPTS && receiptFor(node, change) === undefined
 
-export const FORGOTTEN = `its receipt is forgotten, because a node keeps only ${MAX_RECEIPTS}`
+export const FORGOTTEN = `its record of the change is forgotten, because a node keeps only ${MAX_RECEIPTS}`
 
 /** Returns when the present command began on the node in this round, also if an earlier run of the round has begun it. */
 function begunAtOf(node: Node, { options, commands }: RunRecord): string | undefined {

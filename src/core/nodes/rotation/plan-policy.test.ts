@@ -208,7 +208,7 @@ describe('waves', () => {
 
   test('a wave starts when the one before has been on target for the bake time', () => {
     const { first, advance } = fleet(V2)
-    expect(advance(500).message).toContain('cluster staging of wave 0 is not on target')
+    expect(advance(500).message).toContain('cluster staging of wave 0 is not up to date')
     first.facts = { members: [aMember('w1', { machine: { settings: V2 } })] }
     expect([advance(10), advance(59), advance(1)].map(({ reason }) => reason)).toEqual([
       'WaveWaiting',

@@ -163,7 +163,7 @@ function decide(facts: PolicyFacts): Decision {
 
 function withoutDrift(observed: RotationObserved): Problem {
   const unknown = describeUnreported(observed.members, observed.cluster.spec.nodeGroups)
-  const message = [unknown ?? 'every node is on target', ...restartRemarks(observed)].join('; ')
+  const message = [unknown ?? 'every node is up to date', ...restartRemarks(observed)].join('; ')
   return { reason: unknown === undefined ? NodeReason.UpToDate : NodeReason.NoData, message }
 }
 
@@ -196,7 +196,7 @@ function decideOnDrift(facts: PolicyFacts): Decision {
   // No operation starts until the current target and attempt are stored in the status, because the operation's name,
   // the backoff and the bake time all depend on that record.
   const stored = cluster.status?.policy
-  if (stored?.target !== attempts.target) return drifted('the target is new')
+  if (stored?.target !== attempts.target) return drifted('the desired settings are new')
   if (stored.attempt?.number !== attempts.attempt?.number) return drifted('an operation has just ended')
   if (triggers.length > 0) return drifted('a rotate trigger goes first')
   const hold =

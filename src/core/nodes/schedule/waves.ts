@@ -88,7 +88,7 @@ function unsettled(peer: ManagedCluster): Hold[] {
   const { observedGeneration, settledSince, reason } = peer.status?.policy ?? {}
   const isCurrent = observedGeneration === peer.metadata.generation && reason !== NodeReason.NoData
   if (isCurrent && settledSince !== undefined) return []
-  return [{ reason: NodeReason.WaveWaiting, message: `${describe(peer)} is not on target and healthy yet` }]
+  return [{ reason: NodeReason.WaveWaiting, message: `${describe(peer)} is not up to date and healthy yet` }]
 }
 
 /**

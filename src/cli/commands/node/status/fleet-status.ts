@@ -24,7 +24,7 @@ export async function showFleet(context: CommandContext, fleet: string): Promise
   const frozen = clusters.filter((cluster) => cluster.frozen !== undefined).length
   await output.result({ fleet, settled, frozen, clusters }, () => {
     output.line(
-      `Fleet ${fleet}: ${settled} of ${plural(clusters.length, 'cluster')} on target and healthy, ${frozen} frozen`,
+      `Fleet ${fleet}: ${settled} of ${plural(clusters.length, 'cluster')} up to date and healthy, ${frozen} frozen`,
     )
     output.table(['WAVE', 'CLUSTER', 'MODE', 'STATE', 'READY', 'STATUS', 'DETAIL'], clusters.map(rowOf))
   })
