@@ -1,6 +1,7 @@
 /**
  * Restarts three workers with real kubelets under requests: with this checkout, with an earlier commit, and with a loop of
- * `kubectl drain`. All take turns on one cluster, each time with newly deployed services.
+ * `kubectl drain`. All take turns on one cluster, each time with newly deployed services. It exits with 1 if Kobe loses a request, or
+ * is slower than the last release.
  */
 import { parseArgs } from 'node:util'
 import { hasReadyCondition } from '../src/api/node-facts.ts'
@@ -15,12 +16,13 @@ import {
 } from '../test/support/harness/real-nodes/services.ts'
 import { addKobe, PATIENCE_MS } from '../test/support/harness/real-nodes/world.ts'
 import { eventually, NODE, ok, ROOT } from '../test/support/run.ts'
-import { openBaseline } from './support/baseline.ts'
+import { LAST_RELEASE, openBaseline } from './support/baseline.ts'
 import { compare } from './support/beside-baseline.ts'
 import { measureRollout } from './support/measure-rollout.ts'
 import { requireTools } from './support/tools.ts'
 
 const TIME_BOUND = { ratio: 1.15 }
+const GOALS = { failedRequests: 0, ratioToBaseline: 1 }
 const READY_AT_ONCE = FIVE_SERVICES.map((service) => ({ ...service, startSeconds: 0 }))
 /** The default rolling update of six replicas lets one go at a time, so each pod waits for the successor of the one before. */
 const SPREAD: readonly Service[] = [{ name: 'web', kind: 'Deployment', pods: 6, startSeconds: 0 }]
@@ -29,7 +31,7 @@ const SPREAD: readonly Service[] = [{ name: 'web', kind: 'Deployment', pods: 6, 
 const SOAK = '30s'
 
 const { values } = parseArgs({
-  options: { baseline: { type: 'string', default: 'de236b8d' }, rounds: { type: 'string', default: '3' } },
+  options: { baseline: { type: 'string', default: LAST_RELEASE }, rounds: { type: 'string', default: '3' } },
 })
 requireTools('kubectl', 'cluster')
 await using cleanup = new AsyncDisposableStack()
@@ -95,7 +97,7 @@ const readyAtOnceSeconds = {
 const passes = slowStarts.present.failed === 0 && Object.values(readyAtOnceSeconds).every((figure) => figure.ok)
 console.log(
   JSON.stringify(
-    { bench: 'availability', baseline: baseline.commit, ok: passes, slowStarts, readyAtOnceSeconds },
+    { bench: 'availability', baseline: baseline.commit, ok: passes, goals: GOALS, slowStarts, readyAtOnceSeconds },
     null,
     2,
   ),

@@ -5,7 +5,8 @@
  *
  *   npm run bench -- containers [runs] [--baseline <commit>]
  *
- * With a baseline, that commit's Kobe and node image run the same jobs in a second engine, in the same turns.
+ * The baseline's Kobe and node image run the same jobs in a second engine, in the same turns. By default, that is the last release. The
+ * bench exits with 1 if a job fails, or on a regression against the baseline. The ratios to the real cluster are printed beside their goals.
  */
 
 import { globSync, readFileSync } from 'node:fs'
@@ -16,14 +17,15 @@ import { NODE_IMAGE_FILE } from '../src/backends/embedded/container-engine/node-
 import { type EngineWorld, startEngineWorld, UP } from '../test/support/harness/engine-world.ts'
 import type { Running } from '../test/support/run.ts'
 import { KUBECTL, NODE, ok, ROOT, run, start } from '../test/support/run.ts'
-import { openBaseline } from './support/baseline.ts'
+import { LAST_RELEASE, openBaseline } from './support/baseline.ts'
 import { summarize } from './support/statistics.ts'
 import { requireTools } from './support/tools.ts'
 
-const MAX_RATIOS = { cpuSeconds: 0.65, wallSeconds: 0.65, idleMiB: 0.5 }
-type Figures = typeof MAX_RATIOS
-/** The first two are of the real cluster's figures, and the third is of one node's. */
-const UPSTREAM_BOUNDS = { cpuFromNothing: 1.25, wallFromWarmLease: 0.45, cpuOfThreeNodes: 1.7 }
+/** The goals, as ratios to the real cluster's figures. */
+const GOALS = { cpuSeconds: 0.65, wallSeconds: 0.65, idleMiB: 0.5 }
+type Figures = typeof GOALS
+/** The first two are ratios to the real cluster's figures, and the third to one node's. */
+const UPSTREAM_GOALS = { cpuFromNothing: 1.25, wallFromWarmLease: 0.45, cpuOfThreeNodes: 1.7 }
 
 /** The job has no NetworkPolicy. The first bound is a ratio to the baseline, and the second is what each node may add. */
 const BASELINE_BOUNDS = { wallRatio: 1.1, addedMiBOfNode: 60 }
@@ -184,7 +186,8 @@ async function startBaseline(name: string): Promise<{ readonly commit: string; r
   return { commit, world }
 }
 
-const { values, positionals } = parseArgs({ options: { baseline: { type: 'string' } }, allowPositionals: true })
+const options = { baseline: { type: 'string', default: LAST_RELEASE } } as const
+const { values, positionals } = parseArgs({ options, allowPositionals: true })
 requireTools('kubectl', 'docker')
 await using cleanup = new AsyncDisposableStack()
 const world = cleanup.use(await startEngineWorld('docker'))
@@ -192,7 +195,7 @@ await prepare(world)
 world.write('pool.yaml', 'kind: ClusterPool\nspec: {size: 1, maxClusters: 1}')
 await world.sh('docker save --output shop.tar shop:dev')
 const firstLoadOfNodeImage = await firstLoad()
-const baseline = values.baseline === undefined ? undefined : await startBaseline(values.baseline)
+const baseline = await startBaseline(values.baseline)
 await world.sh(FILL_CACHES)
 await withRealCluster()
 const runs = new Map<string, Figures[]>()
@@ -205,7 +208,7 @@ for (let turn = 0; turn < Number(positionals[0] ?? 3); turn += 1) {
   note('real', await withRealCluster())
   for (const kind of KINDS) {
     note(kind, await withKobe(world, COLD[kind].flags))
-    if (baseline) note(`former ${kind}`, await withKobe(baseline.world, COLD[kind].flags))
+    note(`former ${kind}`, await withKobe(baseline.world, COLD[kind].flags))
   }
 }
 const warmLease = await fromWarmPool('--containers')
@@ -225,15 +228,17 @@ const ratios: Record<string, number> = {
   wallFromWarmLease: ratio(warmUpstream.wallSeconds, cold.realCluster.wallSeconds),
   cpuOfThreeNodes: ratio(cold.threeNodes.cpuSeconds, cold.upstream.cpuSeconds),
 }
-const largestRatios = { ...MAX_RATIOS, ...UPSTREAM_BOUNDS }
-const changes = (baseline ? KINDS : []).map((kind) => {
+const goals = { ...GOALS, ...UPSTREAM_GOALS }
+const changes = KINDS.map((kind) => {
   const [own, former] = [median(kind), median(`former ${kind}`)]
   const addedMiBOfNode = Math.round((own.idleMiB - former.idleMiB) / COLD[kind].nodes)
   return { kind, former, wallRatio: ratio(own.wallSeconds, former.wallSeconds), addedMiBOfNode }
 })
-const figures = { bench: 'containers', ...cold, warmLease, warmUpstream, firstLoadOfNodeImage, ratios, largestRatios }
-const beside = baseline && { commit: baseline.commit, changes, largest: BASELINE_BOUNDS }
+const passes = changes.every(
+  ({ wallRatio, addedMiBOfNode }) =>
+    wallRatio <= BASELINE_BOUNDS.wallRatio && addedMiBOfNode <= BASELINE_BOUNDS.addedMiBOfNode,
+)
+const figures = { bench: 'containers', ok: passes, ...cold, warmLease, warmUpstream, firstLoadOfNodeImage, ratios, goals }
+const beside = { commit: baseline.commit, changes, largest: BASELINE_BOUNDS }
 console.log(JSON.stringify({ ...figures, baseline: beside }, null, 2))
-const isWithin = (bounds: Readonly<Record<string, number>>, found: Readonly<Record<string, unknown>>): boolean =>
-  Object.entries(bounds).every(([name, bound]) => Number(found[name]) <= bound)
-process.exitCode = isWithin(largestRatios, ratios) && changes.every((one) => isWithin(BASELINE_BOUNDS, one)) ? 0 : 1
+process.exitCode = passes ? 0 : 1

@@ -6,6 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+/** The commit of the last release, against which a regression is measured and whose programs must keep working. */
+export const LAST_RELEASE = 'e455a30f'
+
 const ROOT = join(import.meta.dirname, '..', '..')
 
 export interface Baseline {
