@@ -3,30 +3,35 @@
  * The hashes cover contents and no commit, so a pass survives a rebase or a squash.
  */
 import { hash } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { dirname, relative } from 'node:path'
 import { plural } from '../../src/base/plural.ts'
 import { someOf } from '../../src/base/some-of.ts'
+import { sharedCache } from '../assets/cache.ts'
 import { changesSince, trackedFiles } from './git.ts'
 import { filesOfPart, RELEASE_PARTS, type Suite, suitesOf } from './suites.ts'
 import { ROOT } from './tiers.ts'
 import { RECORD } from './times.ts'
 
-/** The file is committed, so that another machine can resume. */
-const PASSES = join(import.meta.dirname, 'passes.json')
+/** All clones of a user share the file, because a pass depends only on contents. */
+const PASSES = sharedCache('../passes.json')
 
-/** Runs write these files, so they are no test's input. */
-export const RECORDS: readonly string[] = [PASSES, RECORD].map((path) => relative(ROOT, path))
+/** Runs write this file, so it is no test's input. */
+export const RECORDED_TIMES = relative(ROOT, RECORD)
 
 /** A pass is the hash of its inputs. The hash of the tree follows after a space, if all of the tree was committed. */
 type Passes = Record<string, string | undefined>
 
-const readPasses = (): Passes => JSON.parse(readFileSync(PASSES, 'utf8'))
+const readPasses = (): Passes => (existsSync(PASSES) ? JSON.parse(readFileSync(PASSES, 'utf8')) : {})
 
 function updatePasses(changed: Passes): void {
   if (Object.keys(changed).length === 0) return
   const entries = Object.entries({ ...readPasses(), ...changed }).toSorted(([a], [b]) => (a < b ? -1 : 1))
-  writeFileSync(PASSES, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
+  // The run of another clone must never read half of the file.
+  const draft = `${PASSES}.${process.pid}`
+  mkdirSync(dirname(PASSES), { recursive: true })
+  writeFileSync(draft, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
+  renameSync(draft, PASSES)
 }
 
 /** A hash is undefined if some of its paths are not committed, or if Git cannot tell. */
@@ -37,8 +42,8 @@ interface Hashes {
 }
 
 function currentHashes(): Hashes {
-  const files = trackedFiles('HEAD')?.filter(({ path }) => !RECORDS.includes(path))
-  const uncommitted = changesSince('HEAD')?.filter((path) => !RECORDS.includes(path))
+  const files = trackedFiles('HEAD')?.filter(({ path }) => path !== RECORDED_TIMES)
+  const uncommitted = changesSince('HEAD')?.filter((path) => path !== RECORDED_TIMES)
   const hashOf = (isInput: (path: string) => boolean): string | undefined => {
     if (files === undefined || uncommitted?.some(isInput) !== false) return undefined
     const entries = files.filter(({ path }) => isInput(path)).map(({ entry }) => entry)

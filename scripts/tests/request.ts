@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 import { latestChange } from './git.ts'
 import { readFailed } from './history.ts'
-import { RECORDS, readStandings } from './passes.ts'
+import { RECORDED_TIMES, readStandings } from './passes.ts'
 import { COMMANDS, filesAndChecksIn, filesIn, filesOutsideGate, type Phase } from './phases.ts'
 import { type Selection, selectFiles } from './selection.ts'
 import { RELEASE_PARTS } from './suites.ts'
@@ -51,7 +51,7 @@ function phasesLeft(phases: readonly Phase[], command: string, options: Options)
 
 function selectForGate({ since }: Options): Selection {
   const standingOf = readStandings()
-  const changed = latestChange(since).paths?.filter((path) => !RECORDS.includes(path)) ?? []
+  const changed = latestChange(since).paths?.filter((path) => path !== RECORDED_TIMES) ?? []
   return selectFiles((file) => !standingOf(file).isCurrent, changed, readTimes(RECORD))
 }
 

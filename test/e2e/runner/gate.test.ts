@@ -55,7 +55,6 @@ async function createRepository(files: Record<string, string>, inGate = Object.k
   mkdirSync(join(dir, '.cache', 'kobe'), { recursive: true })
   symlinkSync(sharedCache('.'), join(dir, '.cache', 'kobe', 'assets'))
   write('scripts/setup.js', '')
-  write('scripts/tests/passes.json', '{}')
   write('src/linted.ts', 'export const one = 1\n')
   const lint = `{ lint: ['biome', 'lint', 'src/linted.ts'] }`
   write('scripts/tests/checks.ts', `export const QUICK_CHECKS = ${lint}, GATE_CHECKS = {}, DECLARATIONS_CHECK = {}`)
@@ -219,7 +218,7 @@ test('a recorded pass survives a new history, and counts only while its inputs h
 })
 
 test('the pass of a release file is recorded before the next file begins', async () => {
-  const findsPass = `test('t', async () => expect((await import('node:fs')).readFileSync('scripts/tests/passes.json', 'utf8')).toContain('k3s/a'))`
+  const findsPass = `test('t', async () => expect((await import('node:fs')).readFileSync('.cache/kobe/passes.json', 'utf8')).toContain('k3s/a'))`
   const { command } = await createRepository({ 'release/backends/k3s/a': PASSES, 'release/backends/k3s/b': findsPass })
   expect((await command('release')).last).toBe('2 passed, 0 failed')
 })
@@ -228,7 +227,7 @@ test('an unhandled error records no file of its stage', async () => {
   const rejects = `test('t', () => { Promise.reject(new Error('lost')) })`
   const { dir, ci } = await createRepository({ 'e2e/a': PASSES, 'e2e/b': rejects })
   expect(await ci('--all')).toMatchObject({ code: 1 })
-  expect(Object.keys(JSON.parse(readFileSync(join(dir, 'scripts/tests/passes.json'), 'utf8')))).toEqual(['lint'])
+  expect(Object.keys(JSON.parse(readFileSync(join(dir, '.cache/kobe/passes.json'), 'utf8')))).toEqual(['lint'])
 })
 
 test('the gate adds what has changed since its pass, names what does not fit, and leaves the checkout clean', async () => {
