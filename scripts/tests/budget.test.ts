@@ -13,7 +13,7 @@ test('only the files of the gate count against the budget', () => {
   expect(problemsWith({ [IN_GATE]: [99_999] })).toEqual([expect.stringContaining('over its budget')])
 })
 
-test.each([IN_GATE, OUTSIDE, 'test/integration/nodes/safeguards.test.ts'])('%s needs a record', (file) => {
+test.each([IN_GATE, OUTSIDE, 'test/integration/nodes/safeguards/retire.test.ts'])('%s needs a record', (file) => {
   expect(problemsWith({ [file]: undefined })).toEqual([expect.stringContaining(`test:record -- ${file}`)])
 })
 

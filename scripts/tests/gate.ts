@@ -1,5 +1,9 @@
 /** Which files `npm test` and the gate always run. `selection.ts` adds those that a change calls for, and `.ci/run --all` runs the rest. */
 
+const SAFEGUARD_TABLES = ['safeguards', 'safeguards-wide'].flatMap((table) =>
+  ['maintain', 'retire', 'rollout', 'rotate'].map((command) => `${table}/${command}`),
+)
+
 /** The costliest integration files. `npm test` leaves them to the gate. */
 export const LEFT_TO_THE_GATE: readonly string[] = [
   'api-server/operator',
@@ -46,8 +50,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'nodes/retire-replace',
   'nodes/results',
   'nodes/safeguard-samples',
-  'nodes/safeguards',
-  'nodes/safeguards-wide',
+  ...SAFEGUARD_TABLES.map((name) => `nodes/${name}`),
   'nodes/shared-clusters',
   'nodes/signals',
   'nodes/window',
@@ -64,8 +67,7 @@ export const RUN_WHEN_CALLED_FOR: readonly string[] = [
   'endings',
   'kept-scenarios',
   'left-out',
-  'safeguards',
-  'safeguards-wide',
+  ...SAFEGUARD_TABLES,
 ].map((name) => `test/integration/nodes/${name}.test.ts`)
 
 const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {

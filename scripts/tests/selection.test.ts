@@ -8,9 +8,12 @@ import { RECORD, readTimes } from './times.ts'
 const times = readTimes(RECORD)
 
 const GUARDS = [
-  ['src/core/nodes/run/before-removal.ts', 'test/integration/nodes/safeguards.test.ts'],
+  ['src/core/nodes/run/before-removal.ts', 'test/integration/nodes/safeguards/retire.test.ts'],
+  ['src/core/nodes/run/before-removal.ts', 'test/integration/nodes/safeguards-wide/retire.test.ts'],
+  ['src/core/nodes/run/plan-batch.ts', 'test/integration/nodes/safeguards/maintain.test.ts'],
+  ['src/core/nodes/run/plan-batch.ts', 'test/integration/nodes/safeguards-wide/maintain.test.ts'],
   ['src/core/nodes/run/before-removal.ts', 'test/integration/nodes/kept-scenarios.test.ts'],
-  ['src/core/nodes/run/slide-window.ts', 'test/integration/nodes/safeguards-wide.test.ts'],
+  ['src/core/nodes/run/slide-window.ts', 'test/integration/nodes/safeguards-wide/rotate.test.ts'],
   ['src/core/nodes/run/max-failed.ts', 'test/proofs/explore/set-aside.test.ts'],
   ['src/core/maintain/start/resume.ts', 'test/proofs/explore/set-aside.test.ts'],
   ['src/runs/run.ts', 'test/e2e/cli/maintain.test.ts'],

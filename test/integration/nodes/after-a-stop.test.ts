@@ -1,4 +1,4 @@
-/** What a user does after a safeguard has stopped an operation. `safeguards.test.ts` has the stops themselves. */
+/** What a user does after a safeguard has stopped an operation. `safeguards/` has the stops themselves. */
 import { describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'

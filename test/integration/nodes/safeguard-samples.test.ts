@@ -1,4 +1,4 @@
-/** The gate's share of the tables of `safeguards.test.ts` and `safeguards-wide.test.ts`, which has every hazard at both widths. */
+/** The gate's share of the tables of `safeguards/` and `safeguards-wide/`, which has every hazard at both widths. */
 import { widened } from '../../support/safeguards/hazard.ts'
 import { declareTable } from '../../support/safeguards/table.ts'
 

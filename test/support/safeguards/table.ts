@@ -1,4 +1,12 @@
-/** Declares the tests of the table at one width, and prints their verdicts. */
+/**
+ * Declares the tests that run every hazard under the ways in which Kobe takes a node away, and prints the verdicts as a table.
+ *
+ * To follow one cell, or one row without the part from `under` on:
+ *
+ *     TRACE=1 vitest run --project integration safeguards -t 'targets pull no image under rotate, one'
+ *
+ * With `ACTIONS=FILE`, each cell appends its actions to that file. Compare the sorted files from before and after a refactoring.
+ */
 
 import { appendFileSync } from 'node:fs'
 import { afterAll, expect, test } from 'vitest'
@@ -10,6 +18,17 @@ import { WAYS, type WayName } from './ways.ts'
 
 const ALL_HAZARDS = Object.keys(HAZARDS) as HazardName[]
 const ALL_WAYS = Object.keys(WAYS) as WayName[]
+
+const ROLLOUTS: readonly WayName[] = ['rollout', 'upgrade']
+const RETIREMENTS: readonly WayName[] = ['retire', 'empty', 'scale']
+
+/** Each table has a file for each of these, so that the gate has room for a part of both. A new way runs with the rotations. */
+export const WAYS_BY_COMMAND = {
+  maintain: ['maintain'],
+  rollout: ROLLOUTS,
+  retire: RETIREMENTS,
+  rotate: ALL_WAYS.filter((way) => !['maintain', ...ROLLOUTS, ...RETIREMENTS].includes(way)),
+} as const
 
 /** Unlike `console.log`, this gets no heading from vitest for each line. */
 function print(line: string): void {
