@@ -8,6 +8,8 @@ export interface CommandGroup {
 }
 
 export const COMMAND_GROUPS: readonly CommandGroup[] = [
+  { task: 'Change nodes', title: 'Node commands', file: 'node.md', names: ['node'] },
+  { task: 'Change nodes', title: 'Cluster commands', file: 'cluster.md', names: ['cluster'] },
   {
     task: 'Run Kobe',
     title: 'Server commands',
@@ -40,8 +42,6 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
     file: 'pool.md',
     names: ['status', 'pools', 'pool', 'explain', 'plan', 'quarantine'],
   },
-  { task: 'Roll nodes', title: 'Node commands', file: 'node.md', names: ['node'] },
-  { task: 'Roll nodes', title: 'Cluster commands', file: 'cluster.md', names: ['cluster'] },
   {
     task: 'Set up this client',
     title: 'Client commands',

@@ -102,10 +102,14 @@ export function commandHelp(path: readonly string[], summary: string, definition
   ])
 }
 
+const PURPOSE =
+  'Kobe patches or replaces Kubernetes nodes a few at a time, and stops a bad change before it spreads. It also keeps pools of clusters ready to lease.'
+
 const FIRST_STEPS: readonly Example[] = [
   ['kobe demo', 'see what Kobe does, in about a minute'],
-  ['kobe with-lease --local -- kubectl get nodes', 'run a command on a temporary cluster'],
   ['kobe node check', 'ask what a restart of its nodes would do to your cluster'],
+  ['kobe node maintain -- ssh {node} ./patch.sh', 'drain and patch one worker after the other'],
+  ['kobe with-lease --local -- kubectl get nodes', 'run a command on a temporary cluster'],
 ]
 
 export function programHelp(program: string, entries: readonly CommandEntry[]): string {
@@ -116,7 +120,7 @@ export function programHelp(program: string, entries: readonly CommandEntry[]): 
     )
   const width = Math.max(...entries.map(({ name }) => name.length))
   return page([
-    ['Warm, leasable Kubernetes clusters, kept fresh.'],
+    fill('', PURPOSE),
     [`Usage: ${program} <command> [options]`],
     examplesOf(FIRST_STEPS, program),
     ...tasks.map((task) => section(task, commandRows(entriesFor(task)), width)),

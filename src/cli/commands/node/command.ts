@@ -19,11 +19,12 @@ const inSection = (section: string, entries: readonly CommandEntry[]): CommandEn
 
 export const nodeCommand = defineCommand({
   details: [
-    'Updates, restarts or replaces the nodes of a managed cluster in batches. Each node is drained,',
-    'changed and verified before the next batch begins. One operation holds a cluster at a time.',
+    'Patches, restarts or replaces the nodes of a cluster a few at a time. Kobe drains each node, changes it, and checks that pods',
+    'run on it. If they do not, it stops, so that a bad change does not spread. One operation holds a cluster at a time.',
   ].join('\n'),
   examples: [
     ['kobe node check', 'ask what a restart would do to the cluster of your kubeconfig'],
+    ['kobe node maintain -- ssh {node} ./patch.sh', 'drain and patch one worker after the other'],
     ['kobe node plan prod-1', 'which nodes, in which order, what blocks, how long'],
     ['kobe node rollout prod-1 --group workers --offering large --max-unavailable 2', 'run the rollout and follow it'],
     ['kobe node status prod-1 --follow', 'follow the running operation'],

@@ -4,8 +4,9 @@ import { optionsOf } from './maintain-options.ts'
 
 export const maintainCommand = defineCommand({
   details: [
-    'Drains each worker, runs your command for it on this machine, and uncordons it when it is back. It follows the rules of',
-    '`kobe node rollout`, with your own kubeconfig. It needs no running Kobe, and installs nothing in the cluster.',
+    'Drains each worker, runs your command for it on this machine, and uncordons it when it is back. It stops if pods fail on a',
+    "changed node. In your command, {node} stands for the node's name, and {address} for its IP address. It needs only your",
+    'kubeconfig, and installs nothing in the cluster.',
   ].join('\n'),
   examples: [
     [

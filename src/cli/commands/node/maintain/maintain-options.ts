@@ -41,6 +41,7 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     '-y, --yes': { both: 'do not ask; required without a terminal' },
     '--dry-run': { both: 'print the plan and change nothing; exits with 11 if it would be refused' },
     '--reboots': { maintain: 'the command reboots every node: wait for a new boot ID' },
+    '--recreates': { maintain: 'the command makes each Node register anew, as a reinstallation does' },
     '--healthy-if <command>': {
       both: 'a check of your service, which must exit with 0 throughout the run; may be repeated',
       repeatable: true,
@@ -143,7 +144,6 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     '--job-timeout <duration>': {
       both: `how long a node waits for Jobs that have no retry left, and for pods with the label kobe.kunobi.ninja/drain=wait-completed, before they are evicted (default: ${DEFAULT_JOB_TIMEOUT})`,
     },
-    '--recreates': { maintain: 'the command makes each Node register anew, as a reinstallation does' },
     '--no-settle-every-node': {
       maintain: 'wait for --settle-time on the first node, and on later ones only after a node has rebooted',
     },
@@ -174,7 +174,7 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
       both: 'fail a drain after this long (default: 5m, and longer while it makes progress)',
     },
     '--load-balancer-delay <duration>': {
-      both: 'how long a node is out of the load balancers before its command runs, as in drain.loadBalancerDelay',
+      both: 'how long a node is out of the load balancers before its command runs',
     },
     '--max-unavailable <amount>': { both: asInRollout('--max-unavailable') },
   },
@@ -212,12 +212,12 @@ const RUN_OPTIONS: { readonly [Title in Section]?: Readonly<Record<string, RunOp
     '--skip-host-check': { both: 'do not check that a play of ansible-playbook reaches each node' },
     '--allow-last-worker': { both: asInRollout('--allow-last-worker') },
     '--force': {
-      maintain: 'also evict pods without a controller, as in drain.force',
+      maintain: 'also evict pods without a controller, which nothing recreates',
       retire:
         'also evict pods without a controller, and retire a node although pods that tolerate its cordon come back to it',
     },
     '--allow-unready-workers': {
-      both: 'continue although workers are NotReady, and count them against --max-unavailable, as in repair.unreadyWorkers: CountInGroup',
+      both: 'continue although workers are NotReady, and count them against --max-unavailable',
     },
     '--accept-damage': { both: asInRollout('--accept-damage') },
     '--allow-no-room': {
