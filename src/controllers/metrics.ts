@@ -145,8 +145,7 @@ function processMetrics({ counter, gauge, histogram }: MetricMakers) {
 }
 
 export function controllerMetrics(metrics: OperatorMetrics, controller: string): ControllerMetrics {
-  // No reconcile ends as `terminal`. The series stays because released versions export it.
-  const results = ['success', 'requeue', 'conflict', 'error', 'terminal']
+  const results = ['success', 'requeue', 'conflict', 'error']
   initSeries(metrics.reconciliations, { controller: [controller], result: results })
   return {
     reconciled(result, seconds) {

@@ -43,7 +43,6 @@ test('without a terminal, a forced drain is announced before it starts', async (
 describe.each([
   'cluster stop demo',
   'node rotate demo --force-drain-after 5m',
-  'node rotate demo --drain-timeout 5m',
   'node rollout demo --restart',
   'cluster upgrade demo --to 1.37.0',
   'cluster scale demo --size 1',
@@ -107,12 +106,10 @@ test('in CI, a destroy neither asks nor goes ahead', async () => {
   expect(result).toMatchObject({ questions: 0, started: 0, stderr: expect.stringContaining('add --yes') })
 })
 
-test('the earlier name of --force-drain-after still works, warns, and is not in the help', async () => {
-  const { stderr } = await bench.kobe('node', 'rotate', 'demo', '--drain-timeout', '5m', '--no-wait')
-  expect(stderr).toContain('--force-drain-after')
+test('a rotation deletes pods only under a name that says so', async () => {
+  expect((await bench.kobe('node', 'rotate', 'demo', '--drain-timeout', '5m', '--no-wait')).code).toBe(2)
+  await bench.kobe('node', 'rotate', 'demo', '--force-drain-after', '5m', '--no-wait')
   expect(bench.bodyOf(ROTATE)).toMatchObject({ drainTimeout: '5m' })
-  const both = await bench.kobe('node', 'rotate', 'demo', '--drain-timeout', '5m', '--force-drain-after', '1m')
-  expect(both.code).toBe(2)
   const { stdout } = await bench.kobe('node', 'rotate', '--help')
   expect(stdout).toMatch(/Setting a safety rule aside:\n( .*\n)* +--force-drain-after/)
   expect(stdout).not.toContain('--drain-timeout')

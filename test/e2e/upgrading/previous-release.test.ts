@@ -2,7 +2,7 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { openBaseline } from '../../../bench/support/baseline.ts'
+import { LAST_RELEASE, openBaseline } from '../../../bench/support/baseline.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { createTestKobe, ON_REAL_HOST } from '../../support/harness/kobe.ts'
@@ -11,13 +11,10 @@ import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, NODE, ok, ROOT, start } from '../../support/run.ts'
 import { commandsUnder } from '../install/support.ts'
 
-/** The last release, whose client must work with this server. The clients of earlier ones need not. */
-const PREVIOUS = 'f25555a2'
-
 const RELEASES = [
   { commit: '2a887e5', simulates: false, initialObjects: '' },
   { commit: '3a7d871', simulates: true, initialObjects: '' },
-  ...['c80f35c0', '46461230', '66ec31b0', 'a5922175', 'de236b8d', '86295422', 'ef1aad8a', PREVIOUS].map((commit) => ({
+  ...['c80f35c0', '46461230', '66ec31b0', 'a5922175', 'de236b8d', '86295422', 'ef1aad8a', 'f25555a2', LAST_RELEASE].map((commit) => ({
     commit,
     simulates: true,
     initialObjects: 'node/simulated-1\nstorageclass.storage.k8s.io/standard\nendpoints/kubernetes\n',
@@ -100,7 +97,7 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     expect((await pool()).spec.backend.embedded?.workloads).toBe(simulates ? undefined : 'none')
 
     await kobe.cliOk('release', id)
-    const client = commit === PREVIOUS ? main : join(ROOT, 'bin', 'kobe.js')
+    const client = commit === LAST_RELEASE ? main : join(ROOT, 'bin', 'kobe.js')
     const idle = await leaseWith(client)
     expect(await isSimulated(idle.guest)).toBe(simulates)
     if (simulates) return

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { openBaseline } from '../../../bench/support/baseline.ts'
+import { LAST_RELEASE, openBaseline } from '../../../bench/support/baseline.ts'
 import { startNodeInvariants } from '../../support/checks/node-invariants.ts'
 import { holdDrain, podOf } from '../../support/fixtures/demo-workloads.ts'
 import { expectEnd, expectFinished, startMaintainWorld } from '../../support/harness/maintain-world.ts'
@@ -12,8 +12,6 @@ import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts
 import { needs } from '../../support/needs.ts'
 import { kubectl, NODE, ROOT } from '../../support/run.ts'
 import { startOperatorOf } from './operator.ts'
-
-const PREVIOUS = 'f25555a2'
 
 async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
   const release = cleanup.adopt(openBaseline(commit), (it) => it.remove())
@@ -38,8 +36,9 @@ async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
 }
 
 test.runIf(needs('kubectl', 'git-history')).each([
-  ['Replace', PREVIOUS],
-  ['Restart', PREVIOUS],
+  ['Replace', LAST_RELEASE],
+  ['Restart', LAST_RELEASE],
+  ['Restart', 'f25555a2'],
   ['Restart', 'ef1aad8a'],
   ['Replace', '86295422'],
   ['Restart', '86295422'],
@@ -67,7 +66,7 @@ test.runIf(needs('kubectl', 'git-history')).each([
   await world.until('worker-2 is draining', async () => (await podOf(world, 'lingers'))?.metadata.deletionTimestamp)
   await world.until('worker-1 is counted', async () => (await world.operation('resize')).status?.counts?.done === 1)
   await stopRelease()
-  if (commit !== PREVIOUS) await admin(`replace -f ${ROOT}/deploy/rbac/operator.yaml -f ${ROOT}/deploy/rbac/nodes.yaml`)
+  if (commit !== LAST_RELEASE) await admin(`replace -f ${ROOT}/deploy/rbac/operator.yaml -f ${ROOT}/deploy/rbac/nodes.yaml`)
 
   startOperator(ROOT)
   await finishDrain()
@@ -82,7 +81,7 @@ test.runIf(needs('kubectl', 'git-history')).each([
   expect(invariants.violations).toEqual([])
 })
 
-test.runIf(needs('git-history')).each([PREVIOUS, 'ef1aad8a', '86295422', 'de236b8d', 'a5922175'])(
+test.runIf(needs('git-history')).each([LAST_RELEASE, 'f25555a2', 'ef1aad8a', '86295422', 'de236b8d', 'a5922175'])(
   'a run of `kobe node maintain` that %s began can be resumed',
   async (commit) => {
     await using cleanup = new AsyncDisposableStack()

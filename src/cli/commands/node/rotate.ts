@@ -51,7 +51,6 @@ export const rotateCommand = defineCommand({
       flags: '--force-drain-after <duration>',
       description: 'delete the pods that a drain has not moved after this long, despite their disruption budgets',
     },
-    { flags: '--drain-timeout <duration>', description: 'the earlier name of --force-drain-after', hidden: true },
     ...OVERRIDE_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
     ...LEFT_OUT_OPTIONS,
@@ -60,7 +59,6 @@ export const rotateCommand = defineCommand({
     const following = followingOf(input)
     const params = { name: input.args[0] ?? '' }
     const body = rotateBody(input)
-    if (input.options.drainTimeout !== undefined) context.output.note(RENAMED)
     const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
     if (input.options.dryRun === true) return await printDryRun(context, plan)
     const forecast = announcePlan(context, plan, 'Rollout')
@@ -82,29 +80,13 @@ function describeControlNodes(
   return `This replaces ${plural(names.length, 'node')} of the control plane of ${cluster}: ${someOf(names)}. To replace fewer nodes, add --group.`
 }
 
-/**
- * The warning for `--drain-timeout`, the deprecated name of `--force-drain-after`. The name is misleading, because in
- * `kobe node maintain` it fails the drain and deletes nothing.
- */
-const RENAMED = [
-  'warning: here, --drain-timeout deletes pods despite their disruption budgets.',
-  '         Its new name is --force-drain-after.',
-]
-
-function forceDrainAfter(input: CommandInput): string | undefined {
-  const given = durationText(input, 'forceDrainAfter')
-  const underOldName = durationText(input, 'drainTimeout')
-  if (given === undefined || underOldName === undefined) return given ?? underOldName
-  throw usageError('--drain-timeout is the earlier name of --force-drain-after', 'remove --drain-timeout')
-}
-
 function rotateBody(input: CommandInput): RotateBody {
   const ageMs = durationOption(input, 'olderThan')
   return omitUndefined<RotateBody>({
     ...scopeOf(input),
     image: stringOption(input, 'image'),
     maxSurge: stringOption(input, 'maxSurge'),
-    drainTimeout: forceDrainAfter(input),
+    drainTimeout: durationText(input, 'forceDrainAfter'),
     createdBefore: ageMs === undefined ? undefined : new Date(Date.now() - ageMs).toISOString(),
     cordonAllOld: input.options.cordonAllOld === true || undefined,
   })
