@@ -26,7 +26,7 @@ const BOUNDS = {
   cpuSecondsPerNode: { ratio: 1.2 },
   planStallSeconds: { ratio: 2 },
 }
-const NO_BOUNDS = { megabytesPerNode: {}, cpuSecondsPerNode: {}, planStallSeconds: {} }
+const NO_BOUNDS = { megabytesPerNode: {}, cpuSecondsPerNode: {}, planStallSeconds: {}, planCpuSeconds: {} }
 
 const text = { type: 'string' } as const
 const { values } = parseArgs({
@@ -90,22 +90,26 @@ async function measure(root: string): Promise<number> {
   await operator.setSoak(SOAK)
   if (values.root === undefined) phases.push(await phase('expired page token', cluster.expirePods))
   const plan = await phase('plan', () => operator.cli(['node', 'plan', 'large', '--restart']))
-  const rollout = await phase('rollout', () =>
-    operator.cli([
-      'node',
-      'rollout',
-      'large',
-      '--restart',
-      '--fail-on-left-out',
-      '--max-unavailable',
-      String(batch),
-      ...selection,
-    ]),
+  const rollout = await phase(
+    'rollout',
+    async () =>
+      rolled > 0 &&
+      (await operator.cli([
+        'node',
+        'rollout',
+        'large',
+        '--restart',
+        '--fail-on-left-out',
+        '--max-unavailable',
+        String(batch),
+        ...selection,
+      ])),
   )
   const figures = {
     megabytesPerNode: round(rollout.megabytes / rolled),
     cpuSecondsPerNode: round(rollout.cpuSeconds / rolled),
     planStallSeconds: plan.longestStallSeconds,
+    planCpuSeconds: plan.cpuSeconds,
   }
   const { leaseErrors, leaseSeconds } = operator
   const stayedLeader = !operator.log().includes('stopped leading')

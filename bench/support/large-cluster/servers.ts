@@ -47,16 +47,23 @@ export async function startRealServer(cleanup: AsyncDisposableStack): Promise<Ap
   }
 }
 
+type Labels = KubeObject['metadata']['labels']
+
+const REVIEW = { status: { allowed: true, userInfo: { username: 'bench' } } }
+
 interface Collection {
   /** By `namespace/name`. The JSON is kept outside of the heap. */
-  readonly rows: Map<string, { readonly json: Buffer; readonly node: string | undefined }>
+  readonly rows: Map<
+    string,
+    { readonly json: Buffer; readonly node: string | undefined; readonly labels: Labels | undefined }
+  >
   readonly events: { readonly version: number; readonly line: string }[]
   readonly watchers: Set<ServerResponse>
 }
 
 const PATH = /^\/(?:api\/v1|apis\/[^/]+\/[^/]+)(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)(?:\/([^/]+))?(?:\/(\w+))?$/
 
-/** It validates nothing, enforces no budget, and knows only the selector `spec.nodeName`. */
+/** It validates nothing, enforces no budget, allows everything, and knows only the selectors that Kobe sends for nodes and pods. */
 class StandIn {
   readonly #collections = new Map<string, Collection>()
   /** The rest of each unfinished list, by its page token. */
@@ -82,7 +89,12 @@ class StandIn {
     const object = { ...draft, metadata: { ...generated, ...draft.metadata, resourceVersion: String(version) } }
     const json = JSON.stringify(object)
     if (type === 'DELETED') rows.delete(objectKey(object))
-    else rows.set(objectKey(object), { json: Buffer.from(json), node: (object as Pod).spec?.nodeName })
+    else
+      rows.set(objectKey(object), {
+        json: Buffer.from(json),
+        node: (object as Pod).spec?.nodeName,
+        labels: object.metadata.labels,
+      })
     const line = `{"type":"${type}","object":${json}}\n`
     if (this.#hasListed) events.push({ version, line })
     for (const watcher of watchers) watcher.write(line)
@@ -96,7 +108,9 @@ class StandIn {
     if (plural === undefined) return sendJson(response, 200, {})
     if (query.has('watch')) return this.#watch(this.#of(plural), query, response)
     if (name === undefined)
-      return request.method === 'GET' ? this.#list(this.#of(plural), query, response) : sendJson(response, 201, body)
+      return request.method === 'GET'
+        ? this.#list(this.#of(plural), query, response)
+        : sendJson(response, 201, this.#create(plural, body, query))
     const row = this.#of(plural).rows.get(keyOf(namespace, name))
     if (row === undefined) return sendStatus(response, 404, 'NotFound')
     const object = JSON.parse(String(row.json))
@@ -106,6 +120,11 @@ class StandIn {
     sendJson(response, 200, isRead ? object : this.#change(plural, request.method, object, body))
   }
 
+  #create(plural: string, body: DraftObject, query: URLSearchParams): object {
+    if (plural.endsWith('reviews')) return REVIEW
+    return plural === 'events' || query.has('dryRun') ? body : this.write(plural, 'ADDED', body)
+  }
+
   /** An eviction, or a deletion with a grace period, only marks the pod. */
   #change(
     plural: string,
@@ -113,7 +132,9 @@ class StandIn {
     object: KubeObject,
     body: { gracePeriodSeconds?: number },
   ): KubeObject {
-    if (body.gracePeriodSeconds === 0) return this.write(plural, 'DELETED', object)
+    if (method === 'PUT') return this.write(plural, 'MODIFIED', { ...object, ...body })
+    if (body.gracePeriodSeconds === 0 || (method === 'DELETE' && plural !== 'pods'))
+      return this.write(plural, 'DELETED', object)
     const patch = method === 'PATCH' ? body : { metadata: { deletionTimestamp: new Date().toISOString() } }
     return this.write(plural, 'MODIFIED', applyMergePatch(object, patch) as KubeObject)
   }
@@ -122,10 +143,14 @@ class StandIn {
     this.#hasListed = true
     const node = /spec\.nodeName=(.*)/.exec(query.get('fieldSelector') ?? '')?.[1]
     const name = /metadata\.name=(.*)/.exec(query.get('fieldSelector') ?? '')?.[1]
+    const label = query.get('labelSelector')?.split(',')[0]?.split(/[= ]/)
+    const hasLabel = (labels: Labels = {}): boolean => label === undefined || (label[0] ?? '') in labels
     const chosen = name === undefined ? rows.values() : [rows.get(keyOf(undefined, name)) ?? []].flat()
     const { version, rest } = this.#lists.get(query.get('continue') ?? '') ?? {
       version: this.#version,
-      rest: [...chosen].filter((row) => node === undefined || row.node === node).map(({ json }) => json),
+      rest: [...chosen]
+        .filter((row) => (node === undefined || row.node === node) && hasLabel(row.labels))
+        .map(({ json }) => json),
     }
     const items = rest.slice(0, Number(query.get('limit') ?? rest.length))
     const next = items.length < rest.length ? randomUUID() : undefined

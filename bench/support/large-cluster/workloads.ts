@@ -1,4 +1,5 @@
 /** Fills a cluster with workloads, and stands in for their controllers: an evicted pod has a Ready successor after two seconds. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { DAEMON_SETS, DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
 import { NAMESPACES, SERVICE_ACCOUNTS, SERVICES } from '../../../src/api/builtin/core.ts'
@@ -7,6 +8,7 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
+import { ifKubeError } from '../../../src/kube/errors.ts'
 import { ignoreNotFound } from '../../../src/kube/get-if-present.ts'
 import { syntheticPod } from '../../../test/support/fixtures/synthetic-objects.ts'
 import { type Machine, setStatus, ZONE } from './machines.ts'
@@ -35,10 +37,18 @@ function budgetStatus({ replicas, missing }: App): object {
   return { ...healthy, observedGeneration: 1, expectedPods: replicas, disruptionsAllowed: Math.max(0, spare - missing) }
 }
 
+/** In the shape `full`, 30 pods request 95% of a node's processors. In the shape `repelling`, every application has anti-affinity. */
+export type Shape = 'full' | 'repelling'
+
+const FULL = SPEC.containers.map((container) => ({
+  ...container,
+  resources: { requests: { cpu: '253m', memory: '64Mi' } },
+}))
+
 /** A fifth of the applications have a rule that the planner has to evaluate. */
-function placementRules(index: number, labelSelector: object): object {
+function placementRules(index: number, labelSelector: object, shape?: Shape): object {
   const term = { labelSelector, topologyKey: 'kubernetes.io/hostname' }
-  if (index % 10 === 0)
+  if (index % 10 === 0 || shape === 'repelling')
     return { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } }
   const whenUnsatisfiable = index % 10 === 1 ? 'DoNotSchedule' : 'ScheduleAnyway'
   return { topologySpreadConstraints: [{ labelSelector, maxSkew: 2, topologyKey: ZONE, whenUnsatisfiable }] }
@@ -48,9 +58,12 @@ export class Workloads {
   readonly #server: ApiServer
   readonly #machines: readonly Machine[]
   readonly #apps = new Map<string, App>()
+  readonly #shape: Shape | undefined
   #pods = 0
+  evictions = 0
 
-  constructor(server: ApiServer, machines: readonly Machine[]) {
+  constructor(server: ApiServer, machines: readonly Machine[], shape?: Shape) {
+    this.#shape = shape
     this.#server = server
     this.#machines = machines
   }
@@ -60,6 +73,7 @@ export class Workloads {
     for (let team = 0; team < teams; team++) await this.#server.add(NAMESPACES, { metadata: { name: `team-${team}` } })
     for (let team = 0; team < teams; team++)
       await this.#server.add(SERVICE_ACCOUNTS, { metadata: { name: 'default', namespace: `team-${team}` } })
+    await this.#server.add(NAMESPACES, { metadata: { name: 'kube-system' } }).catch(ifKubeError())
     for (const name of DAEMONS) await this.#addDaemonSet(name)
     for (let index = 0; this.#pods < pods; index++) {
       const replicas = Math.min(REPLICAS[index % REPLICAS.length] ?? 1, pods - this.#pods)
@@ -114,7 +128,7 @@ export class Workloads {
       ...metadata,
       replicas,
       labels: { app: name, team: namespace, 'app.kubernetes.io/name': name, 'pod-template-hash': `h${index}` },
-      spec: { ...syntheticPod(index * 10, '', undefined).spec, ...placementRules(index, selector) },
+      spec: { ...syntheticPod(index * 10, '', undefined).spec, ...placementRules(index, selector, this.#shape) },
       owner: { kind: 'ReplicaSet', name: `${name}-h${index}`, uid: crypto.randomUUID() },
       hasBudget: replicas > 1 && index % 2 === 0,
       places: new Map(),
@@ -148,7 +162,12 @@ export class Workloads {
     const metadata = { name, namespace, labels, annotations, managedFields, ownerReferences }
     return this.#server.add(PODS, {
       metadata,
-      spec: { ...spec, serviceAccountName: 'default', nodeName: machine.name },
+      spec: {
+        ...spec,
+        ...(this.#shape === 'full' && { containers: FULL }),
+        serviceAccountName: 'default',
+        nodeName: machine.name,
+      },
       status,
     })
   }
@@ -168,6 +187,7 @@ export class Workloads {
     const from = app?.places.get(pod.metadata.name)
     if (app === undefined || from === undefined || pod.metadata.deletionTimestamp === undefined) return
     app.places.delete(pod.metadata.name)
+    this.evictions++
     from.pods--
     app.missing++
     const taken = new Set(app.places.values())
