@@ -3,6 +3,7 @@
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
 import { askBeforeHarm, YES_OPTION } from '../terminal/choose.ts'
 import { EXIT, type ExitCode } from '../user-error.ts'
+import { awaitPlan } from './await-plan.ts'
 import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from './begin-operation.ts'
 import { isToldInShort, printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'
 import type { RolloutRequest } from './rollout-options.ts'
@@ -21,7 +22,7 @@ export async function previewOrRun(
   const following = followingOf(input)
   const cluster = input.args[0] ?? ''
   const { type = 'Rollout' } = body
-  const plan = await context.call('planRolloutOfSettings', { params: { name: cluster }, body })
+  const plan = await awaitPlan(context, context.call('planRolloutOfSettings', { params: { name: cluster }, body }))
   if (input.options.dryRun === true) return await printDryRun(context, plan)
   const forecast = announcePlan(context, plan, type)
   const approved = await askBeforeForcing(context, input, plan)

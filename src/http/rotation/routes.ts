@@ -13,6 +13,7 @@ import { recordChange } from '../clusters/record-change.ts'
 import { RolloutPlanView } from '../clusters/rollout-plan-schema.ts'
 import { rolloutPlanView } from '../clusters/rollout-plan-view.ts'
 import { type ClusterParams, clusterRoute } from '../clusters/route-schema.ts'
+import { keepingAlive } from '../clusters/send-plan.ts'
 import { idempotencyKeyOf } from '../leases/lease-request.ts'
 import { OperationView } from '../operations/operation-schema.ts'
 import { operationView } from '../operations/operation-view.ts'
@@ -106,10 +107,13 @@ export function rotationRoutes(app: FastifyInstance, services: ClusterServices):
   app.post<{ Params: ClusterParams; Body: RotateBody }>(
     '/v1/clusters/:name/rotate/plan',
     { schema: PLAN_SCHEMA, onRequest },
-    async (request) => {
+    async (request, reply) => {
       const { idempotencyKey: _key, planDigest: _digest, ...asked } = request.body
       const cluster = await visibleCluster(services, sessions.principalOf(request), request.params.name)
-      return rolloutPlanView(await previewRotation(services, cluster, asked), cluster)
+      return await keepingAlive(
+        reply,
+        previewRotation(services, cluster, asked).then((plan) => rolloutPlanView(plan, cluster)),
+      )
     },
   )
   const path = '/v1/clusters/:name/freeze'

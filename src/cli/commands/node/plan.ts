@@ -1,4 +1,5 @@
 import { defineCommand } from '../../define-command.ts'
+import { awaitPlan } from '../../nodes/await-plan.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { printPlan } from '../../nodes/plan-table.ts'
 import { ROLLOUT_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
@@ -20,7 +21,7 @@ export const planRolloutCommand = defineCommand({
     const { output } = context
     const params = { name: input.args[0] ?? '' }
     const body = rolloutRequest(input)
-    const plan = await context.call('planRolloutOfSettings', { params, body })
+    const plan = await awaitPlan(context, context.call('planRolloutOfSettings', { params, body }))
     await output.result(plan, () => printPlan(context, plan))
   },
 })

@@ -3,6 +3,7 @@ import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { Input } from '../../../client/api.ts'
 import { type CommandInput, defineCommand, durationOption, durationText, stringOption } from '../../define-command.ts'
+import { awaitPlan } from '../../nodes/await-plan.ts'
 import { createAndFollow, followingOf, LEFT_OUT_OPTIONS } from '../../nodes/begin-operation.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
@@ -59,7 +60,7 @@ export const rotateCommand = defineCommand({
     const following = followingOf(input)
     const params = { name: input.args[0] ?? '' }
     const body = rotateBody(input)
-    const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
+    const plan = await aboutCluster(params.name, awaitPlan(context, context.call('planRotation', { params, body })))
     if (input.options.dryRun === true) return await printDryRun(context, plan)
     const forecast = announcePlan(context, plan, 'Rollout')
     const approved = await askBeforeForcing(context, input, plan, describeControlNodes(input, plan))

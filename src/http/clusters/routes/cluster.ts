@@ -1,8 +1,9 @@
 /** Serves the routes under `/v1/clusters/{name}` that show a cluster, preview a rollout, store settings and replace the kubeconfig. */
 
 import { type Static, Type } from '@sinclair/typebox'
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { choice, object, optional, text } from '../../../api/field.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { RolloutRequest } from '../../../core/nodes/state/cluster-insight.ts'
 import { lockOf } from '../../../core/nodes/state/held-cluster.ts'
@@ -18,6 +19,7 @@ import { replaceKubeconfig } from '../replace-kubeconfig.ts'
 import { PlanBody, RolloutPlanView } from '../rollout-plan-schema.ts'
 import { rolloutPlanView } from '../rollout-plan-view.ts'
 import { type ClusterParams, clusterRoute } from '../route-schema.ts'
+import { keepingAlive } from '../send-plan.ts'
 
 const GET_SCHEMA = clusterRoute('getCluster', {
   summary: 'Get a cluster and its nodes',
@@ -99,6 +101,11 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
   const { sessions, deps, operations } = services
   const visible = (request: FastifyRequest<{ Params: ClusterParams }>) =>
     visibleCluster(services, sessions.principalOf(request), request.params.name)
+  const sendPlan = (reply: FastifyReply, cluster: ManagedCluster, asked: RolloutRequest) =>
+    keepingAlive(
+      reply,
+      deps.insight.plan(cluster, asked).then((plan) => rolloutPlanView(plan, cluster, asked)),
+    )
 
   app.get<{ Params: ClusterParams }>(
     '/v1/clusters/:name',
@@ -117,20 +124,20 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
   app.get<{ Params: ClusterParams; Querystring: Static<typeof PlanQuery> }>(
     '/v1/clusters/:name/plan',
     { schema: PLAN_SCHEMA, onRequest: sessions.requireCounted },
-    async (request) => {
+    async (request, reply) => {
       const { maxUnavailable, allowLastWorker } = request.query
       const asked: RolloutRequest = omitUndefined({
         maxUnavailable: amountOf(maxUnavailable),
         allowLastWorker: allowLastWorker === 'true',
       })
       const cluster = await visible(request)
-      return rolloutPlanView(await deps.insight.plan(cluster, asked), cluster, asked)
+      return await sendPlan(reply, cluster, asked)
     },
   )
   app.post<{ Params: ClusterParams; Body: PlanBody }>(
     '/v1/clusters/:name/plan',
     { schema: PLAN_SETTINGS_SCHEMA, onRequest: sessions.requireCounted },
-    async (request) => {
+    async (request, reply) => {
       requireFieldsOfType(request.body.type ?? 'Rollout', request.body)
       // Unknown fields are not validated, so they must not reach the spec of the previewed operation.
       const known = Object.entries(request.body).filter(([field]) => Object.hasOwn(PlanBody.properties, field))
@@ -139,7 +146,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
         maxUnavailable: amountOf(request.body.maxUnavailable),
       })
       const cluster = await visible(request)
-      return rolloutPlanView(await deps.insight.plan(cluster, asked), cluster, asked)
+      return await sendPlan(reply, cluster, asked)
     },
   )
   app.patch<{ Params: ClusterParams; Body: StoreSettingsBody }>(
