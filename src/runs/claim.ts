@@ -21,7 +21,11 @@ import { type FoundRuns, readRun } from './run-store.ts'
 import { haltOf, refuseFrozen, type Session, takeLock, withRetries } from './session.ts'
 
 /** Marks that no operator is working on are those of a run whose record is gone, and only an abort removes them. */
-export function requireAccepted({ refused }: RolloutPlan, nodes: readonly Node[], now: number): void {
+export function requireAccepted(
+  { refused }: { readonly refused?: RolloutPlan['refused'] },
+  nodes: readonly Node[],
+  now: number,
+): void {
   if (refused === undefined) return
   const areLeftovers =
     refused.reason === NodeReason.ClusterBusy && nodes.some(hasTraces) && !isOperatorAtWork(nodes, now)

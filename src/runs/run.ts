@@ -16,7 +16,7 @@ import { predecessorOf } from '../core/maintain/end/hand-over.ts'
 import { type MaintainRequest, RunError } from '../core/maintain/maintain-request.ts'
 import { withPart } from '../core/maintain/record/parts.ts'
 import { isFinished, type RunRecord, roomOf } from '../core/maintain/record/record.ts'
-import { completePlan, withLateReboots, withResumeOutlook } from '../core/maintain/start/complete-plan.ts'
+import { completePlan, sizeRefusal, withLateReboots, withResumeOutlook } from '../core/maintain/start/complete-plan.ts'
 import { refuseEarlierSuspects } from '../core/maintain/start/earlier-suspects.ts'
 import { aheadOf, changeOfRequest } from '../core/maintain/start/going-ahead.ts'
 import { blockedNodes, plannedNodes, withBlockedNodes } from '../core/maintain/start/next-night.ts'
@@ -174,6 +174,8 @@ async function planAndRun(asked: Session, found: FoundRuns): Promise<Outcome> {
   const record = recordOf(session, found, nodes)
   // Only a node that a person has named gets a rejected command.
   await refuseRejected(asked, record)
+  const now = cluster.clock.now()
+  requireAccepted({ refused: sizeRefusal({ request, record, nodes, now }) }, nodes, now)
   await requirePlaceholders(session, roomOf(record.options))
   const store = new RunStore(cluster.client, lock, record, found)
   const checks = new RunChecks(session, record.options)

@@ -15,7 +15,9 @@ import { valuesOf, valuesProblem } from '../command/targets.ts'
 import type { MaintainRequest } from '../maintain-request.ts'
 import { describeControlNodes, lackingControlNodes } from '../receipts/change-standing.ts'
 import { lastTurnOf, usualTurn } from '../receipts/last-turn.ts'
-import { MAX_NODES, type RunRecord, wayOfRun } from '../record/record.ts'
+import { hasHadChange } from '../receipts/receipts.ts'
+import { isSkipped, MAX_NODES, type RunRecord, wayOfRun } from '../record/record.ts'
+import { hasHadCommand, isInSelection } from '../retire/retired-nodes.ts'
 import { abandonedCommandOn, takeOverCordon } from '../turns/left-cordon.ts'
 import { describeDownAgain, hasRebootedSinceFinished, isChosen, nodesDownAgain } from '../turns/node-changes.ts'
 import { plannedNodes } from './next-night.ts'
@@ -43,6 +45,26 @@ function abandonedCommands({ plan, request, record, nodes, now }: Planned): stri
       ? `a command of the aborted run ${receipt.run} may still be running on ${name}`
       : []
   })
+}
+
+function tooMany(count: number): RolloutPlan['refused'] {
+  const message = `one run takes at most ${MAX_NODES} nodes, and not ${count}: select fewer with --zone or --label`
+  return count > MAX_NODES ? { reason: NodeReason.SelectorRefused, message } : undefined
+}
+
+/**
+ * Returns the refusal of a new run whose nodes are too many, as far as the list of nodes tells, so that neither the pods are listed nor
+ * a plan is made for nothing. `--only-if` may yet drop some, and a retirement leaves out those that it has emptied before.
+ */
+export function sizeRefusal({ request, record, nodes, now }: Omit<Planned, 'plan' | 'traced'>): RolloutPlan['refused'] {
+  if (record.nodes !== undefined || request.onlyIf !== undefined) return undefined
+  const isDue = (node: Node): boolean =>
+    record.options.retirement ? !hasHadCommand(node) : !hasHadChange(record, node, now)
+  return tooMany(
+    nodes.filter(
+      (node) => isInSelection(record.selection, node) && !isSkipped(record, node.metadata.name) && isDue(node),
+    ).length,
+  )
 }
 
 const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
@@ -115,10 +137,7 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
       ? undefined
       : { reason: NodeReason.MaintenanceUnfinished, message: `${message}: ${fix}` }
   },
-  function tooMany({ plan }) {
-    const message = `one run takes at most ${MAX_NODES} nodes: select fewer with --zone or --label`
-    return plan.totalNodes > MAX_NODES ? { reason: NodeReason.SelectorRefused, message } : undefined
-  },
+  ({ plan }) => tooMany(plan.totalNodes),
 ]
 
 /**
