@@ -5,12 +5,11 @@ import { errorMessage } from '../../base/error-message.ts'
 import { KobeError } from '../../client/errors.ts'
 import { linkTarget, withLock, writing } from '../../client/save-file.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
-import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
 import { type Fields, fieldsOf, type KubeconfigOrigin } from '../../kube/client/kubeconfig-fields.ts'
-import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
+import { mergeKubeconfigFiles, readKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 
 function providerIn(path: string, name: string): Fields | undefined {
-  const { users } = parseKubeconfig({ text: mergeKubeconfigFiles([path]) })
+  const { users } = readKubeconfigFiles([path])
   const entry = [users]
     .flat()
     .map(fieldsOf)

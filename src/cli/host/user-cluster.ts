@@ -5,8 +5,8 @@ import { someOf } from '../../base/some-of.ts'
 import { KubeconfigError, loginFixOf } from '../../kube/client/connection.ts'
 import type { ClosableKubeClient, KubeClientOptions } from '../../kube/client/kube-client.ts'
 import { KUBECTL_PATIENCE } from '../../kube/client/kube-client.ts'
-import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
-import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
+import { type Fields, fieldsOf } from '../../kube/client/kubeconfig-fields.ts'
+import { readKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 import { isKubeError, type KubeErrorCode } from '../../kube/errors.ts'
 import { createServerClock, type ServerClock } from '../../kube/server-clock.ts'
 import type { Caller } from '../../runs/caller.ts'
@@ -37,16 +37,24 @@ export const virtualWorldOf = ({ virtual }: Pick<CommandContext, 'virtual'>) => 
 const MAX_CONTEXTS = 10
 const NAME_A_KUBECONFIG = 'name a kubeconfig that works with kubectl: --kubeconfig FILE'
 
-const namesOfContexts = (config: ReturnType<typeof parseKubeconfig>): string[] =>
-  (config['contexts'] as { name: string }[]).map(({ name }) => name)
+const namesOfContexts = (config: Fields): string[] => (config['contexts'] as { name: string }[]).map(({ name }) => name)
+
+/** Keeps only the entries of one context, because every client of that cluster parses the result. */
+function minified(config: Fields, context: string): Fields {
+  const only = (list: string, wanted: unknown): Fields[] =>
+    (config[list] as Fields[]).filter(({ name }) => name === wanted)
+  const contexts = only('contexts', context)
+  const { cluster, user } = fieldsOf(contexts[0]?.['context'])
+  return { 'current-context': context, contexts, clusters: only('clusters', cluster), users: only('users', user) }
+}
 
 function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeClientOptions & { context: string } {
   if (mayUsePod && !files.some((file) => existsSync(file))) return { inCluster: true, context: 'in-cluster' }
-  const config = parseKubeconfig({ text: mergeKubeconfigFiles(files) })
+  const config = readKubeconfigFiles(files)
   const context = wanted ?? String(config['current-context'] ?? '')
   const known = namesOfContexts(config)
   if (known.includes(context))
-    return { context, kubeconfig: JSON.stringify({ ...config, 'current-context': context }), origin: originOf(files) }
+    return { context, kubeconfig: JSON.stringify(minified(config, context)), origin: originOf(files) }
   throw usageError(
     `the kubeconfig ${files.join(', ')} has no ${context === '' ? 'current context' : `context ${context}`}`,
     known.length === 0 ? 'name another with --kubeconfig' : `choose one with --context: ${someOf(known, MAX_CONTEXTS)}`,
@@ -55,7 +63,7 @@ function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeCli
 
 /** Returns the names of the contexts in the chosen kubeconfig. */
 export const contextsOf = ({ files }: ClusterChoice): string[] =>
-  explainingKubeconfig(NAME_A_KUBECONFIG, () => namesOfContexts(parseKubeconfig({ text: mergeKubeconfigFiles(files) })))
+  explainingKubeconfig(NAME_A_KUBECONFIG, () => namesOfContexts(readKubeconfigFiles(files)))
 
 /**
  * Connects to the cluster of the chosen kubeconfig and context. Aborting `signal` closes the client, and ends any

@@ -13,9 +13,8 @@ import { contentOf } from '../../../../client/save-file.ts'
 import type { Variables } from '../../../../config.ts'
 import { KubeconfigError } from '../../../../kube/client/connection.ts'
 import { SERVICE_ACCOUNT_DIR } from '../../../../kube/client/in-cluster.ts'
-import { parseKubeconfig } from '../../../../kube/client/kubeconfig.ts'
 import { type Fields, fieldsOf, text } from '../../../../kube/client/kubeconfig-fields.ts'
-import { mergeKubeconfigFiles } from '../../../../kube/client/kubeconfig-files.ts'
+import { readKubeconfigFiles } from '../../../../kube/client/kubeconfig-files.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
 import { UserError } from '../../../user-error.ts'
 
@@ -30,7 +29,7 @@ interface KubeconfigFiles {
 /** Returns the merged kubeconfig, which is empty if kubectl could not use these files either. */
 function readConfig(files: readonly string[]): Fields {
   try {
-    return parseKubeconfig({ text: mergeKubeconfigFiles(files) })
+    return readKubeconfigFiles(files)
   } catch (error) {
     if (error instanceof KubeconfigError) return {}
     throw error
