@@ -20,8 +20,11 @@ import { differs, hasMachine, isCordonedInAdvance, isSelected, type RunFacts } f
 import type { Step } from '../state/step.ts'
 import { spentGuards, unguardNode } from './guards.ts'
 
-/** The maximum number of Nodes or Jobs that one reconcile writes to, which bounds the concurrent requests to the API server. */
-export const WRITES_PER_PASS = 50
+/**
+ * The most Nodes that one reconcile writes to. A freeze has to wait for these writes. With fewer, a large cluster would need so many
+ * reconciles to taint its nodes that they cost more than listing it.
+ */
+const MAX_NODE_WRITES = 500
 
 /** Returns the write that gives the node this rotation label and the matching taint, or undefined if it already has both. */
 export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeWrite | undefined {
@@ -84,7 +87,7 @@ export function forNodes(
 ): NodeAction[] {
   return facts.observed.members
     .flatMap((member) => (member.node && actionFor(member.node, member)) ?? [])
-    .slice(0, WRITES_PER_PASS)
+    .slice(0, MAX_NODE_WRITES)
 }
 
 /**

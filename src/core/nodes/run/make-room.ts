@@ -31,7 +31,6 @@ import { disturbedWorkloads } from '../availability/workload-health.ts'
 import { isLive, leavingNodes } from '../availability/workloads.ts'
 import { upcomingNodes } from '../batches/pick-batch.ts'
 import { podsNeedingRoom } from '../limits/room.ts'
-import { WRITES_PER_PASS } from '../neighbours/node-labels.ts'
 import type { Placeholder } from '../room-facts.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
@@ -42,6 +41,9 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { podsOn } from '../state/run-facts.ts'
 import { instead, note, POLL_MS, type Step } from '../state/step.ts'
 import { freezesOf, giveUp, wait } from './wait.ts'
+
+/** The most Jobs that one reconcile writes to. */
+const MAX_JOB_WRITES = 50
 
 type Write = Extract<NodeAction, { kind: 'WritePlaceholder' }>
 
@@ -70,7 +72,7 @@ export function withRoom(facts: RunFacts, step: Step): Step {
   if (placeholders === undefined || placeholderError !== undefined) return (isActive && cannotBegin(facts)) || step
   // The placeholders go before the operation's last step, because nothing would delete them afterwards.
   const upkeep = isActive ? maintenance(facts) : deletions([...placeholders.values()])
-  if (upkeep.length > 0) return instead(step, upkeep.slice(0, WRITES_PER_PASS))
+  if (upkeep.length > 0) return instead(step, upkeep.slice(0, MAX_JOB_WRITES))
   return isActive ? withNextWrites(facts, step) : step
 }
 
@@ -212,7 +214,7 @@ function creations(facts: RunFacts, pods: readonly TrimmedPod[]): Write[] {
   const neighbours = { others: [...podsWithPlaceholders(facts), ...pods], oldPool: oldPoolLabels(facts) }
   const priorityClassName = placeholderClass(scheduling)?.metadata.name
   const priority = priorityClassName === undefined ? {} : { priorityClassName }
-  return pods.slice(0, WRITES_PER_PASS).map((pod) => ({
+  return pods.slice(0, MAX_JOB_WRITES).map((pod) => ({
     kind: 'WritePlaceholder',
     change: 'Create',
     job: renderPlaceholder(makeRoom, pod, { ...placeholderPlace(scheduling, pod, neighbours), ...priority }, facts.now),
