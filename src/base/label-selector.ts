@@ -15,7 +15,8 @@ export function selectorMatches(selector: LabelSelector | undefined, labels: Lab
 
 /** Reports whether `labels` has every label in `wanted` with the same value. An undefined `wanted` matches everything. */
 export function labelsMatch(wanted: Labels = {}, labels: Labels = {}): boolean {
-  return Object.entries(wanted).every(([key, value]) => labels[key] === value)
+  for (const key in wanted) if (labels[key] !== wanted[key]) return false
+  return true
 }
 
 /** Reports whether the labels meet one requirement of `matchExpressions`. A requirement with an unknown operator is never met. */

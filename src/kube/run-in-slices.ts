@@ -12,11 +12,16 @@ const SLICE_MS = 5
  * Runs a long computation in short slices, and yields to the event loop between them, so that it delays neither leases
  * nor leader election.
  */
-export async function runInSlices<Result>(clock: Pick<Clock, 'monotonic'>, steps: Steps<Result>): Promise<Result> {
+export async function runInSlices<Result>(
+  clock: Pick<Clock, 'monotonic'>,
+  steps: Steps<Result>,
+  afterSlice?: () => void,
+): Promise<Result> {
   for (;;) {
     const end = clock.monotonic() + SLICE_MS
     const step = advance(steps, () => clock.monotonic() >= end)
     if (step.done) return step.value
+    afterSlice?.()
     await (step.value ?? setImmediate())
   }
 }

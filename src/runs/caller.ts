@@ -148,6 +148,8 @@ export interface Caller {
   /** Ends the user's commands that are in progress. */
   readonly kill: AbortSignal
   readonly receivers: readonly RunReceiver[]
+  /** Returns a private host that other runs have used before. */
+  readonly startHost?: typeof startPrivateHost
   /** Set if a next pod starts after this one has handed over. */
   readonly handsOver?: boolean
   /** Returns why no further node may begin now, for a reason outside of the cluster. It acts as a freeze does. */

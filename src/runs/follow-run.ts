@@ -108,7 +108,7 @@ export async function followRun(run: Run, plan: RolloutPlan): Promise<Ended | un
   const stopped = new AbortController()
   let lastNote = ''
   let lastState: string | undefined
-  await runner.begin((_about, { type, reason, message }) => {
+  await runner.begin(plan, (_about, { type, reason, message }) => {
     // A repeated message is shown once, because the failure of a node is reported again as the failure of the operation.
     if (message !== lastNote) follower.note({ reason, message, level: type === 'Warning' ? type : 'Info' })
     lastNote = message

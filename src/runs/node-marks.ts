@@ -32,7 +32,7 @@ import { isKubeError } from '../kube/errors.ts'
 import { ignoreNotFound } from '../kube/get-if-present.ts'
 import { listInPages } from '../kube/list-in-pages.ts'
 
-export const listNodes = (client: KubeClient): Promise<Node[]> => listInPages(client, NODES, trimNode)
+export const listNodes = (client: KubeClient): Promise<Node[]> => listInPages(client, NODES, trimNode, { slim: true })
 
 /**
  * Returns the nodes with the devices of their ResourceSlices, if the run has recorded devices to compare them with.

@@ -55,6 +55,7 @@ interface OperationRunnerOptions extends CommandProviderOptions {
   readonly checks: RunChecks
   /** The run's lock, which has the freezes and the cancellation that people have requested. */
   readonly lock: { readonly requests: Interventions }
+  readonly isUnattended: boolean
   readonly hold: Caller['hold'] | undefined
   readonly say: Caller['say']
   /** Starts the API server that stores the run's ManagedCluster and NodeOperation. Default: an in-memory server in this process. */
@@ -166,7 +167,10 @@ export class OperationRunner {
     const { record } = this.#options.store
     await awaitCaches(() => this.#deps.sessions.of(this.cluster), { ...this.#options, signal })
     this.#deps.providerLinks.of(this.cluster)?.machinesChanged()
-    return await createClusterInsight(this.#deps).plan(this.cluster, {
+    return await createClusterInsight(this.#deps, {
+      isUnattended: this.#options.isUnattended,
+      say: (text) => this.#options.say('Step', text),
+    }).plan(this.cluster, {
       ...requestOf(record),
       // Pass the user's selection if no nodes are chosen yet. It is also passed if a retirement has found no nodes, so
       // that the planner explains why the selection matches none.
@@ -175,7 +179,7 @@ export class OperationRunner {
   }
 
   /** Starts the operation, or resumes the one that is stored in the run's record. Its Events go to `onEvent`. */
-  async begin(onEvent: EventRecorder['record']): Promise<void> {
+  async begin(plan: RolloutPlan, onEvent: EventRecorder['record']): Promise<void> {
     const { client, caches, clock, sessions, recorder } = this.#deps
     const { record } = this.#options.store
     const operation = await client.create(NODE_OPERATIONS, renderOperation(record))
@@ -200,7 +204,7 @@ export class OperationRunner {
     await this.#obey()
     this.#deps.health.start()
     const deps = { ...this.#deps, recorder: { ...recorder, record: onEvent } }
-    this.#controller = createOperationController(deps, STATUS_INTERVAL_MS).run(this.#halting.signal)
+    this.#controller = createOperationController(deps, STATUS_INTERVAL_MS, plan).run(this.#halting.signal)
   }
 
   /**

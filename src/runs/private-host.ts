@@ -2,6 +2,7 @@
  * Runs an API server in this process to store the ManagedCluster and NodeOperation of a maintenance run. Its
  * credentials stay in memory.
  */
+
 import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
@@ -9,6 +10,7 @@ import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { fnv1a64 } from '../base/fnv.ts'
 import type { ControllerDeps } from '../controllers/deps.ts'
 import { describeIntervention, type Intervention } from '../core/maintain/record/interventions.ts'
+import { MAINTAINED_CLUSTER } from '../core/nodes/state/command.ts'
 import { renderFreeze } from '../core/nodes/state/freeze.ts'
 import { createPki, renderKubeconfig, startControlPlane } from '../embedded-kubernetes/control-plane/index.ts'
 import type { KubeClient } from '../kube/client/client.ts'
@@ -53,6 +55,27 @@ export async function startPrivateHost(clock: Clock): Promise<{ readonly client:
       client.close()
       await server.close()
     },
+  }
+}
+
+/**
+ * Lends one private host to dry runs, one after the other, because starting it costs more than the plan of a small cluster. A dry run
+ * stores nothing there but its ManagedCluster.
+ */
+export function shareHost(): AsyncDisposable & { readonly start: typeof startPrivateHost } {
+  let host: ReturnType<typeof startPrivateHost> | undefined
+  return {
+    async start(clock) {
+      host ??= startPrivateHost(clock)
+      const { client } = await host
+      return {
+        client,
+        async close() {
+          await client.delete(MANAGED_CLUSTERS, MAINTAINED_CLUSTER)
+        },
+      }
+    },
+    [Symbol.asyncDispose]: async () => await (await host)?.close(),
   }
 }
 

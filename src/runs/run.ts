@@ -124,9 +124,10 @@ async function startRunner(
     hold: caller.hold,
     say: caller.say,
     target: cluster.client,
-    startHost: caller.virtual?.startHost,
+    startHost: caller.virtual?.startHost ?? caller.startHost,
     leftOut: untouchableNodes(nodes, await caller.surroundings()),
     retried: request.retry,
+    isUnattended: request.isScheduled && !request.isDryRun,
     mayStillBegin,
     // The run may also be halted between the planner's decision and the start of the command.
     run: async (node, storeOutcome) =>

@@ -1,5 +1,7 @@
 /** Estimates how much heap the informer caches of one managed cluster use, by measuring objects as they are listed and watched. */
+
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { isRecord } from '../../base/is-record.ts'
 import type { KubeClient, ListOptions, WatchEvent, WatchOptions } from '../../kube/client/client.ts'
 
 /** Object sizes in V8 on a 64-bit machine. `entry` is the overhead of one cached object: its key and its index entries. */
@@ -10,9 +12,15 @@ const MAX_SHARED_STRING_LENGTH = 10
 function sizeOf(value: unknown, isCounted: (part: object) => boolean): number {
   if (typeof value === 'string') return value.length > MAX_SHARED_STRING_LENGTH ? BYTES.header + value.length : 0
   if (typeof value !== 'object' || value === null || isCounted(value)) return 0
-  let bytes = BYTES.header
-  for (const [field, inner] of Object.entries(value))
-    if (field !== 'managedFields') bytes += BYTES.slot + sizeOf(inner, isCounted)
+  return BYTES.header + (isRecord(value) ? sizeOfFields(value, isCounted) : sizeOfItems(value as unknown[], isCounted))
+}
+
+const sizeOfItems = (items: readonly unknown[], isCounted: (part: object) => boolean): number =>
+  items.reduce<number>((bytes, item) => bytes + BYTES.slot + sizeOf(item, isCounted), 0)
+
+function sizeOfFields(value: Readonly<Record<string, unknown>>, isCounted: (part: object) => boolean): number {
+  let bytes = 0
+  for (const field in value) if (field !== 'managedFields') bytes += BYTES.slot + sizeOf(value[field], isCounted)
   return bytes
 }
 

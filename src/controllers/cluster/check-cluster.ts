@@ -10,11 +10,13 @@ import { lastAttempts } from '../../core/drain/last-attempts.ts'
 import { NODE_GROUPS } from '../../core/maintain/record/run-objects.ts'
 import { workloadOf } from '../../core/nodes/limits/workload.ts'
 import { type ClusterCheck, checkCluster } from '../../core/nodes/preview/cluster-check.ts'
+import type { Predicting } from '../../core/nodes/preview/predict-batches.ts'
 import type { MachineFacts } from '../../core/nodes/provider-facts.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { listInPages } from '../../kube/list-in-pages.ts'
 import { groupMembers } from './members.ts'
+import { planInSlices } from './plan-progress.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
 import { trimNode } from './trim.ts'
 import { createPodTrimmer } from './trim-pod.ts'
@@ -26,12 +28,12 @@ import { createPodTrimmer } from './trim-pod.ts'
 export async function checkWorkers(
   client: KubeClient,
   clock: Clock,
-  groups: readonly string[] = ['workers'],
-  selector?: NodeSelector,
+  { groups = ['workers'], selector }: { groups?: readonly string[]; selector?: NodeSelector | undefined } = {},
+  say?: (text: string) => void,
 ): Promise<ClusterCheck> {
   const [nodes, pods, budgets, daemonSets] = await Promise.all([
-    listInPages(client, NODES, trimNode),
-    listInPages(client, PODS, createPodTrimmer()),
+    listInPages(client, NODES, trimNode, { slim: true }),
+    listInPages(client, PODS, createPodTrimmer(), { slim: true }),
     listInPages(client, DISRUPTION_BUDGETS, (budget) => budget),
     listInPages(client, DAEMON_SETS, (set) => set),
   ])
@@ -64,30 +66,33 @@ export async function checkWorkers(
     podsByNode.get(node)?.some(({ metadata }) => metadata.name === `etcd-${node}`) === true
   const now = clock.now()
   const { members, ungrouped } = groupMembers(cluster, { machines, nodes, runsEtcd, now })
-  return checkCluster(
-    {
-      cluster,
-      ungrouped,
-      nodesKnown: true,
-      machinesKnown: true,
-      etcd: undefined,
-      health: [],
-      freezes: [],
-      members: members.map((one) => ({
-        ...one,
-        workload: workloadOf(cluster.spec, podsByNode.get(one.name) ?? [], {
-          isInBatch: false,
-          now,
-          lastAttempts: lastAttempts(scheduling),
-        }),
-      })),
-      serving: new Set(),
-      capabilities: { restart: false, reboot: true, replace: false, changes: new Set() },
-      scheduling,
-    },
-    // A restart skips nodes created after its start. The cluster's clock may be ahead of ours, so the simulated restart
-    // starts no earlier than the creation of the newest Node.
-    Math.max(now, ...nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') || 0)),
-    selector,
-  )
+  const check = (progress: Predicting['progress']) =>
+    checkCluster(
+      {
+        cluster,
+        ungrouped,
+        nodesKnown: true,
+        machinesKnown: true,
+        etcd: undefined,
+        health: [],
+        freezes: [],
+        members: members.map((one) => ({
+          ...one,
+          workload: workloadOf(cluster.spec, podsByNode.get(one.name) ?? [], {
+            isInBatch: false,
+            now,
+            lastAttempts: lastAttempts(scheduling),
+          }),
+        })),
+        serving: new Set(),
+        capabilities: { restart: false, reboot: true, replace: false, changes: new Set() },
+        scheduling,
+      },
+      // A restart skips nodes created after its start. The cluster's clock may be ahead of ours, so the simulated restart
+      // starts no earlier than the creation of the newest Node.
+      Math.max(now, ...nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') || 0)),
+      selector,
+      progress,
+    )
+  return await planInSlices(clock, check, say)
 }

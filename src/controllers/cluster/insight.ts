@@ -7,6 +7,7 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { createKeyedQueue, type KeyedQueue } from '../../base/keyed-queue.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Predicting } from '../../core/nodes/preview/predict-batches.ts'
 import { factsOf, planRollout, type RolloutObserved, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
 import type { ObstacleFacts, ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
 import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
@@ -30,7 +31,6 @@ import type { Clock } from '../../kube/clock.ts'
 import { parseReplicaIdentity } from '../../kube/election/replica-pod.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { runInSlices } from '../../kube/run-in-slices.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { createSharedTrials, type TryEvictions } from '../node-operation/drain/try-evictions.ts'
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
@@ -39,6 +39,7 @@ import { readTriggers } from '../rotation/read-triggers.ts'
 import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster, observeObstacles } from './observe-cluster.ts'
 import { operationsOf } from './operations-of.ts'
+import { planInSlices } from './plan-progress.ts'
 import { type ClusterSession, ifComplete } from './sessions.ts'
 import { settingsProblems } from './settings-problems.ts'
 
@@ -47,7 +48,12 @@ const CACHE_SYNC_MS = 5_000
 /** The timeout of provider calls. It is short because an HTTP request is waiting for the answer. */
 const PROVIDER_TIMEOUT_MS = 10_000
 
-export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
+/** How a run wants its plan. */
+interface PlanOptions extends Pick<Predicting, 'isUnattended'> {
+  readonly say?: (text: string) => void
+}
+
+export function createClusterInsight(deps: ControllerDeps, options: PlanOptions = {}): ClusterInsight {
   const deadlines: Deadlines = new WeakMap()
   const tryAll = createSharedTrials(deps.clock)
   const queue = createKeyedQueue()
@@ -63,7 +69,7 @@ export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
     },
     plan: async (cluster, request) => {
       await waitForCacheSync(deps, deadlines, cluster)
-      return await plan({ deps, tryAll, queue }, cluster, request)
+      return await plan({ deps, tryAll, queue, ...options }, cluster, request)
     },
   }
 }
@@ -113,7 +119,7 @@ function currentWithin(ms: number, { sessions, clock, session, key }: SyncWait):
   })
 }
 
-interface Planner {
+interface Planner extends PlanOptions {
   readonly deps: ControllerDeps
   readonly tryAll: TryEvictions
   readonly queue: KeyedQueue
@@ -154,11 +160,15 @@ async function predict(
   request: RolloutRequest,
   session: ClusterSession | undefined,
 ): Promise<RolloutPlan> {
-  const { deps } = planner
+  const { deps, isUnattended, say } = planner
   const now = deps.clock.now()
   const refusedRestarts = session && (await previewRestarts(factsOf(observed, request, now).facts, session))
   const tried = { ...observed, refusedRestarts }
-  const found = await runInSlices(deps.clock, planRollout(tried, request, now))
+  const found = await planInSlices(
+    deps.clock,
+    (progress) => planRollout(tried, request, now, { isUnattended, progress }),
+    say,
+  )
   return await withDrains(planner, factsOf(tried, request, now).facts, session, found)
 }
 

@@ -17,8 +17,9 @@ export function select(value: unknown, fields: true | Fields, finish: Share = (k
   if (Array.isArray(value)) return value.map((item) => select(item, fields))
   if (!isRecord(value)) return value
   const kept: Record<string, unknown> = {}
-  for (const [field, inner] of Object.entries(fields)) {
-    if (value[field] !== undefined) kept[field] = finish(select(value[field], inner))
+  for (const field in fields) {
+    const inner = value[field]
+    if (inner !== undefined) kept[field] = finish(select(inner, fields[field] ?? true))
   }
   return kept
 }

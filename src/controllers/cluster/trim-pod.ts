@@ -127,9 +127,9 @@ function createSharing(): Share {
   return (value) => {
     if (typeof value !== 'object' || value === null) return value
     const key = JSON.stringify(value)
-    if (shared.has(key)) return shared.get(key)
-    shared.set(key, value)
-    return value
+    const known = shared.get(key)
+    if (known === undefined) shared.set(key, value)
+    return known ?? value
   }
 }
 

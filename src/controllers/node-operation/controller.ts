@@ -8,6 +8,7 @@ import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { planNodeOperation } from '../../core/nodes/cluster/plan-node-operation.ts'
 import { operationStatus } from '../../core/nodes/run/operation-status.ts'
+import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
 import { runsCommands } from '../../core/nodes/state/command.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
@@ -43,11 +44,16 @@ const DEBOUNCE_MS = 50
  */
 const STATUS_INTERVAL_MS = 2_000
 
-export function createOperationController(deps: ControllerDeps, statusIntervalMs = STATUS_INTERVAL_MS): Controller {
+/** A run passes the plan that it has just made, so that its operation is not predicted a second time. */
+export function createOperationController(
+  deps: ControllerDeps,
+  statusIntervalMs = STATUS_INTERVAL_MS,
+  known?: RolloutPlan,
+): Controller {
   const memories = new Map<string, RunMemory>()
   // Refused Node writes are remembered beyond the operation's end, because the cleanup that follows must know which writes to give up on.
   const refusals = new Map<string, NodeRefusals>()
-  const previews = createPreviews(deps)
+  const previews = createPreviews(deps, known)
   const notes = createNotePublisher(deps.recorder, deps.log)
   const throttle = createStatusThrottle(deps.clock, statusIntervalMs)
 

@@ -19,6 +19,7 @@ import { predictBatches } from '../../core/nodes/preview/predict-batches.ts'
 import { deadNodes } from '../../core/nodes/preview/rollout-plan.ts'
 import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
 import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
+import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
 import { isStopped, type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
 import type { Note } from '../../core/plan.ts'
 import { runInSlices } from '../../kube/run-in-slices.ts'
@@ -99,7 +100,7 @@ interface Previews {
   forget(operationUid: string): void
 }
 
-export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): Previews {
+export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>, known?: RolloutPlan): Previews {
   const made = new Map<string, Promise<RunPreview>>()
   return {
     async of(view) {
@@ -107,7 +108,9 @@ export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): 
       const facts = factsAtStart(view, deps.clock.now())
       if (facts === undefined || session === undefined) return { notes: [] }
       const uid = view.observed.operation.metadata.uid
-      const preview = made.getOrInsertComputed(uid, () => previewRun(deps, facts, session))
+      const preview = made.getOrInsertComputed(uid, async () =>
+        known ? previewOf(known) : await previewRun(deps, facts, session),
+      )
       try {
         return await preview
       } catch (error) {
@@ -131,6 +134,19 @@ function factsAtStart({ observed }: OperationView, now: number): RunFacts | unde
   const isNew = lock.batch === undefined && lock.done === undefined && lock.outcome === undefined
   const drains = lock.scale !== undefined || lock.wanted !== undefined || lock.type === 'Upgrade'
   return isNew && drains ? runFacts(observed, lock, now) : undefined
+}
+
+const ABOUT_PODS: readonly string[] = [NodeReason.Interruption, NodeReason.DrainPreview]
+
+function previewOf({ batches, notes, gaps = [] }: RolloutPlan): RunPreview {
+  const findings = batches
+    .flatMap(({ nodes }) => nodes)
+    .flatMap(({ name, findings: own }) => own.map((finding) => ({ ...finding, node: name })))
+    .filter(({ kind }) => kind !== 'NoRoom')
+  return {
+    notes: [...notes.filter(({ reason }) => ABOUT_PODS.includes(reason)), ...notesOf({ findings, notes: [] })],
+    forecast: [...new Set(gaps.map(({ workload }) => workload))],
+  }
 }
 
 async function previewRun(

@@ -5,7 +5,7 @@ import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { selectorMatches } from '../../base/label-selector.ts'
-import { memoize } from '../../base/memoize.ts'
+import { memoize, memoizePair } from '../../base/memoize.ts'
 
 /** Indexes the budgets by namespace and one label of their selector, so that a pod is not matched against every budget. */
 const byLabel = memoize((budgets: readonly DisruptionBudget[]) =>
@@ -17,12 +17,20 @@ const byLabel = memoize((budgets: readonly DisruptionBudget[]) =>
 
 /** Returns the budgets that cover the pod. The eviction API refuses to evict a pod that has more than one. */
 export function budgetsOf(pod: TrimmedPod, budgets: readonly DisruptionBudget[]): readonly DisruptionBudget[] {
-  const { namespace, labels } = pod.metadata
-  if (budgets.length === 0) return []
-  return ['', ...Object.entries(labels ?? {})]
-    .flatMap((label) => byLabel(budgets).get(`${namespace}/${label}`) ?? [])
-    .filter(({ spec }) => selectorMatches(spec?.selector, labels))
+  const { namespace, labels = NO_LABELS } = pod.metadata
+  return budgets.length === 0 ? [] : byLabels(budgets)(labels, namespace)
 }
+
+const NO_LABELS = {}
+
+/** The replicas of a workload share their labels, so only the first is matched against the budgets. */
+const byLabels = memoize((budgets: readonly DisruptionBudget[]) =>
+  memoizePair((labels: Readonly<Record<string, string>>, namespace: string | undefined): readonly DisruptionBudget[] =>
+    ['', ...Object.entries(labels)]
+      .flatMap((label) => byLabel(budgets).get(`${namespace}/${label}`) ?? [])
+      .filter(({ spec }) => selectorMatches(spec?.selector, labels)),
+  ),
+)
 
 export function budgetName({ metadata }: DisruptionBudget): string {
   return `${metadata.namespace ?? ''}/${metadata.name}`

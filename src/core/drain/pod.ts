@@ -58,16 +58,16 @@ export const claimsOf = (pod: TrimmedPod): readonly string[] => [...lastingClaim
 
 /** Returns the `namespace/name` of the PersistentVolumeClaims that outlive the pod, so that its replacement can mount them again. */
 export function lastingClaimsOf({ metadata, spec }: TrimmedPod): readonly string[] {
-  return (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
-    claim === undefined ? [] : [`${metadata.namespace}/${claim.claimName}`],
-  )
+  return (spec?.volumes ?? [])
+    .filter(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined)
+    .map(({ persistentVolumeClaim }) => `${metadata.namespace}/${persistentVolumeClaim?.claimName}`)
 }
 
 /** Returns the `namespace/name` of the PersistentVolumeClaims that are created for this pod and deleted with it. */
 export function ephemeralClaimsOf({ metadata, spec }: TrimmedPod): readonly string[] {
-  return (spec?.volumes ?? []).flatMap(({ name, ephemeral }) =>
-    ephemeral === undefined ? [] : [`${metadata.namespace}/${metadata.name}-${name}`],
-  )
+  return (spec?.volumes ?? [])
+    .filter(({ ephemeral }) => ephemeral !== undefined)
+    .map(({ name }) => `${metadata.namespace}/${metadata.name}-${name}`)
 }
 
 export const toleratesCordon = ({ spec }: TrimmedPod): boolean => isTolerated(CORDON_TAINT, spec?.tolerations)

@@ -6,9 +6,10 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { memoize } from '../../base/memoize.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { existingAntiAffinity, podAffinity, podAntiAffinity } from './pod-affinity.ts'
-import { hostPortsOf, requestsOf, shareHostPort } from './requests.ts'
+import { type FixedAmounts, hostPortsOf, requestsOf, shareHostPort } from './requests.ts'
 import { type Filter, freeOn, type NodeCheck, rejectUnless, type Snapshot, tally } from './snapshot.ts'
 import { CORDON_TAINT, isTolerated, NO_SCHEDULE, NOT_READY_TAINT, untolerated } from './taints.ts'
 import { topologySpread } from './topology-spread.ts'
@@ -52,8 +53,10 @@ export const hostPorts: Filter = (pod) => {
  * Rejects nodes that lack the resources that the pod requests. Unlike the other filters, it gives a reason for each
  * resource that is missing.
  */
-export const resources: Filter = (pod) => {
-  const wanted = [...requestsOf(pod)]
+export const resources: Filter = (pod) => roomFor(requestsOf(pod))
+
+const roomFor = memoize((requests: FixedAmounts): NodeCheck => {
+  const wanted = [...requests]
     .filter(([, amount]) => amount > 0)
     .map(([resource, amount]) => ({ resource, amount, reasons: [shortageOf(resource)] }))
   return (host) => {
@@ -63,7 +66,7 @@ export const resources: Filter = (pod) => {
       if (amount > (free.get(resource) ?? 0)) missing = missing === undefined ? reasons : [...missing, ...reasons]
     return missing
   }
-}
+})
 
 export const shortageOf = (resource: string): string =>
   resource === 'pods' ? 'Too many pods' : `Insufficient ${resource}`
@@ -84,7 +87,7 @@ const FILTERS: readonly Filter[] = [
 
 /** Returns a function that runs all filters for this pod on a node. It is valid only until the snapshot changes. */
 export function checkFor(pod: TrimmedPod, snapshot: Snapshot): NodeCheck {
-  const checks = FILTERS.flatMap((filter) => filter(pod, snapshot) ?? [])
+  const checks = FILTERS.map((filter) => filter(pod, snapshot)).filter((check) => check !== undefined)
   return (host) => {
     for (const check of checks) {
       const reasons = check(host)

@@ -27,7 +27,7 @@ import { affinityOf } from './pod-affinity.ts'
 import { append } from './pod-index.ts'
 import { findPreemption, isPlaceholder } from './preemption.ts'
 import { createShortlister } from './shortlist.ts'
-import { type Host, type Resident, requestsOfResident, type Snapshot, snapshotOf } from './snapshot.ts'
+import { type Host, type Resident, requestsOfResident, Snapshot, snapshotOf } from './snapshot.ts'
 import { hardSpreadOf } from './topology-spread.ts'
 
 export interface PlacementRequest {
@@ -62,8 +62,20 @@ type BatchSearch = Search & Pick<PlacementRequest, 'provenRoom'>
 
 /** Returns the predicted placement of each pod that its controller would recreate elsewhere, sorted by the pod's name. */
 export function placePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
-  return snapshotOf(facts).trial(() => movePods(facts, request))
+  const redo = lastRehearsals.has(facts) ? [] : undefined
+  const placements = snapshotOf(facts).trial(() => movePods(facts, request), redo)
+  if (redo !== undefined) lastRehearsals.set(facts, { request, placements, redo })
+  return placements
 }
+
+interface Rehearsal {
+  readonly request: PlacementRequest
+  readonly placements: PodPlacement[]
+  readonly redo: readonly (() => void)[]
+}
+
+/** The last prediction of each projection. A preview usually applies the batch that it has just checked, and need not search again. */
+const lastRehearsals = new WeakMap<SchedulingFacts, Rehearsal | undefined>()
 
 /** Predicts whether one more pod like this one fits on a node outside the batch, before anything is evicted. */
 export function placeAdditionalPod(facts: SchedulingFacts, pod: TrimmedPod, request: PlacementRequest): Judgement {
@@ -89,7 +101,18 @@ export interface PlacementProjection {
 /** Returns a private copy of the cluster to which a preview can apply one batch after another. */
 export function projectPlacement(start: SchedulingFacts): PlacementProjection {
   const facts = { ...start }
-  return { facts, apply: (request) => movePods(facts, request) }
+  snapshotOf.supply(facts, new Snapshot(facts))
+  lastRehearsals.set(facts, undefined)
+  return {
+    facts,
+    apply(request) {
+      const last = lastRehearsals.get(facts)
+      lastRehearsals.set(facts, undefined)
+      if (last?.request !== request) return movePods(facts, request)
+      for (const step of last.redo) step()
+      return last.placements
+    },
+  }
 }
 
 function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {

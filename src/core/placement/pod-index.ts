@@ -2,6 +2,7 @@
 
 import type { PodAffinityTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { LabelSelector } from '../../base/label-selector.ts'
+import { memoize } from '../../base/memoize.ts'
 
 export const antiAffinityOf = ({ spec }: TrimmedPod): readonly PodAffinityTerm[] =>
   spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []
@@ -34,6 +35,19 @@ export function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
 const NAMESPACE = '/'
 const UNANCHORED = ''
 
+const NO_LABELS = {}
+
+/** The replicas of a workload share their labels. */
+const anchorsMetBy = memoize((labels: object): string[] => [
+  UNANCHORED,
+  ...Object.entries(labels).map(([key, value]) => `${key}=${value}`),
+])
+
+interface Repelling<T> {
+  readonly owner: T
+  readonly term: PodAffinityTerm
+}
+
 const indexedValue = ({ metadata }: TrimmedPod, key: string): string | undefined =>
   key === NAMESPACE ? metadata.namespace : metadata.labels?.[key]
 
@@ -45,7 +59,7 @@ export class PodIndex<T extends { readonly pod: TrimmedPod }> {
   readonly #all: T[] = []
   readonly #byLabel = new Map<string, Map<string | undefined, T[]>>()
   /** The anti-affinity terms of all pods, by a `key=value` label that the term requires. */
-  readonly #repelling = new Map<string, { readonly owner: T; readonly term: PodAffinityTerm }[]>()
+  readonly #repelling = new Map<string, Repelling<T>[]>()
 
   add(owner: T): void {
     this.#all.push(owner)
@@ -67,9 +81,13 @@ export class PodIndex<T extends { readonly pod: TrimmedPod }> {
     return fewest.length === 1 ? (fewest[0] ?? []) : fewest.flat()
   }
 
-  repelling({ metadata }: TrimmedPod): readonly { readonly owner: T; readonly term: PodAffinityTerm }[] {
-    const labels = Object.entries(metadata.labels ?? {}).map(([key, value]) => `${key}=${value}`)
-    return [UNANCHORED, ...labels].flatMap((label) => this.#repelling.get(label) ?? [])
+  repelling({ metadata: { labels = NO_LABELS } }: TrimmedPod): readonly Repelling<T>[] {
+    let found: readonly Repelling<T>[] = []
+    for (const anchor of anchorsMetBy(labels)) {
+      const more = this.#repelling.get(anchor)
+      if (more !== undefined) found = found.length === 0 ? more : found.concat(more)
+    }
+    return found
   }
 
   #withLabel(key: string): Map<string | undefined, T[]> {

@@ -7,8 +7,10 @@ import {
   containerStatusesOf,
   type TrimmedContainer,
   type TrimmedPod,
+  type TrimmedPodSpec,
 } from '../../api/builtin/pod.ts'
 import { quantityOf } from '../../api/quantity.ts'
+import { memoize } from '../../base/memoize.ts'
 
 /** Amounts by resource name, as whole numbers: CPU in millicores, and everything else in its own unit. */
 export type Amounts = Map<string, number>
@@ -19,6 +21,8 @@ export type Amounts = Map<string, number>
  */
 export const amountOf = (resource: string, quantity: string | undefined): number =>
   Math.ceil(quantityOf(quantity) * (resource === 'cpu' ? 1000 : 1) - 1e-6)
+
+export type FixedAmounts = ReadonlyMap<string, number>
 
 export function addQuantities(to: Amounts, quantities: Quantities = {}): Amounts {
   for (const resource in quantities)
@@ -33,7 +37,22 @@ const isSidecar = ({ restartPolicy }: TrimmedContainer): boolean => restartPolic
  * that are listed before it, and the containers run beside all sidecars. Pod-level requests replace those of the
  * containers.
  */
-export function requestsOf({ spec = {} }: TrimmedPod, side: 'requests' | 'limits' = 'requests'): Amounts {
+export function requestsOf({ spec = {} }: TrimmedPod, side: 'requests' | 'limits' = 'requests'): FixedAmounts {
+  const { containers, initContainers = NO_CONTAINERS, resources, overhead } = spec
+  if (containers === undefined || side === 'limits' || (resources ?? overhead) !== undefined) return sumOf(spec, side)
+  return usualRequests(containers)(initContainers)
+}
+
+type Containers = readonly TrimmedContainer[]
+
+const NO_CONTAINERS: Containers = []
+
+/** The replicas of a workload share their lists of containers, so their quantities are parsed only once. */
+const usualRequests = memoize((containers: Containers) =>
+  memoize((initContainers: Containers) => sumOf({ containers, initContainers }, 'requests')),
+)
+
+function sumOf(spec: TrimmedPodSpec, side: 'requests' | 'limits'): FixedAmounts {
   const total: Amounts = new Map()
   const initPeaks = (spec.initContainers ?? []).map((container) =>
     addQuantities(isSidecar(container) ? total : new Map(total), container.resources?.[side]),
@@ -52,15 +71,21 @@ const isResizeInfeasible = ({ status }: TrimmedPod): boolean =>
 /** The part of a pod's or a container's status that says what the kubelet has granted. */
 export type Granted = Pick<ContainerStatus, 'resources' | 'allocatedResources'>
 
+const hasGrant = ({ resources, allocatedResources }: Granted = {}): boolean => !!(resources ?? allocatedResources)
+
+const hasAnyGrant = memoize(
+  (status: NonNullable<TrimmedPod['status']>): boolean =>
+    hasGrant(status) || containerStatusesOf({ status }).some(hasGrant),
+)
+
 /**
  * Returns what a running pod takes from its node. While it is resized in place, its status may still have more than its
  * spec asks for, and the scheduler counts the larger amount. A resize that the kubelet has refused does not count.
  */
-export function allocationOf(pod: TrimmedPod): Amounts {
+export function allocationOf(pod: TrimmedPod): FixedAmounts {
+  if (pod.status === undefined || !hasAnyGrant(pod.status)) return requestsOf(pod)
   const statuses = containerStatusesOf(pod)
   const { containers = [], initContainers = [], ...spec } = pod.spec ?? {}
-  const hasGrant = ({ resources, allocatedResources }: Granted = {}): boolean => !!(resources ?? allocatedResources)
-  if (!statuses.some(hasGrant) && !hasGrant(pod.status)) return requestsOf(pod)
   const largest = (asked: Quantities = {}, granted: Granted = {}): { requests: Quantities } => {
     const isRefused = hasGrant(granted) && isResizeInfeasible(pod)
     const ascending = [isRefused ? {} : asked, granted.resources?.requests, granted.allocatedResources]
@@ -83,9 +108,16 @@ export function allocationOf(pod: TrimmedPod): Amounts {
   })
 }
 
-export function hostPortsOf({ spec = {} }: TrimmedPod): Partial<ContainerPort>[] {
-  const running = [...(spec.initContainers?.filter(isSidecar) ?? []), ...(spec.containers ?? [])]
-  return running.flatMap(({ ports = [] }) => ports.filter(({ hostPort = 0 }) => hostPort > 0))
+const hostPortsIn = memoize((containers: Containers): readonly Partial<ContainerPort>[] =>
+  containers.flatMap(({ ports = [] }) => ports.filter(({ hostPort = 0 }) => hostPort > 0)),
+)
+
+export function hostPortsOf({
+  spec: { containers = NO_CONTAINERS, initContainers } = {},
+}: TrimmedPod): readonly Partial<ContainerPort>[] {
+  return initContainers === undefined
+    ? hostPortsIn(containers)
+    : [...hostPortsIn(initContainers.filter(isSidecar)), ...hostPortsIn(containers)]
 }
 
 const ANY_ADDRESS = '0.0.0.0'

@@ -6,9 +6,10 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
+import { isSameList } from '../../base/same-list.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { PodIndex } from './pod-index.ts'
-import { type Amounts, addQuantities, allocationOf } from './requests.ts'
+import { type Amounts, addQuantities, allocationOf, type FixedAmounts } from './requests.ts'
 import { untolerated } from './taints.ts'
 
 /** A node with its pods. Only the code in this file changes it. */
@@ -30,7 +31,7 @@ export interface Host {
 export interface Resident {
   readonly pod: TrimmedPod
   host: Host | undefined
-  requests: Amounts | undefined
+  requests: FixedAmounts | undefined
 }
 
 export type SnapshotFacts = Pick<
@@ -41,13 +42,13 @@ export type SnapshotFacts = Pick<
 /** Returns the topology domain that a node counts for, if any. */
 type DomainOf = (node: PlacementNode) => string | undefined
 
-export function requestsOfResident(resident: Resident): Amounts {
+export function requestsOfResident(resident: Resident): FixedAmounts {
   resident.requests ??= allocationOf(resident.pod)
   return resident.requests
 }
 
-function subtract(free: Amounts, requests: Amounts): void {
-  for (const [resource, amount] of requests) free.set(resource, (free.get(resource) ?? 0) - amount)
+function subtract(free: Amounts, requests: FixedAmounts, times = 1): void {
+  for (const [resource, amount] of requests) free.set(resource, (free.get(resource) ?? 0) - amount * times)
 }
 
 /**
@@ -85,6 +86,7 @@ export class Snapshot {
   readonly #domains = new Map<string, { readonly domainOf: DomainOf; readonly sizes: Map<string, number> }>()
   readonly #usesPlaceholders: boolean
   #undo: (() => void)[] | undefined
+  #redo: (() => void)[] | undefined
 
   constructor({ nodes, pods, volumes, csiNodes, namespaces, usesPlaceholders = false }: SnapshotFacts) {
     this.#usesPlaceholders = usesPlaceholders
@@ -107,17 +109,20 @@ export class Snapshot {
     return host?.exists ? host : undefined
   }
 
-  /** Runs `change` and then restores the snapshot. */
-  trial<T>(change: () => T): T {
-    const outer = this.#undo
+  /** Runs `change` and then restores the snapshot. `redo` gets the steps that make the same change again. */
+  trial<T>(change: () => T, redo?: (() => void)[]): T {
+    const outer = { undo: this.#undo, redo: this.#redo }
     const steps: (() => void)[] = []
     this.#undo = steps
+    this.#redo = redo
     try {
       return change()
     } finally {
       this.#undo = undefined
+      this.#redo = undefined
       for (const step of steps.toReversed()) step()
-      this.#undo = outer
+      this.#undo = outer.undo
+      this.#redo = outer.redo
     }
   }
 
@@ -134,13 +139,16 @@ export class Snapshot {
       lowestPriority: Number.POSITIVE_INFINITY,
       free: undefined,
     }
-    if (known === undefined) {
-      this.hosts.push(host)
-      this.#byName.set(name, host)
-      this.#undo?.push(() => this.#byName.delete(name) && this.hosts.pop())
-    }
+    if (known === undefined) this.#add(name, host)
     this.#change(host, node, true)
     return host
+  }
+
+  #add(name: string, host: Host): void {
+    this.hosts.push(host)
+    this.#byName.set(name, host)
+    this.#undo?.push(() => this.#byName.delete(name) && this.hosts.pop())
+    this.#redo?.push(() => this.#add(name, host))
   }
 
   removeNode(host: Host): void {
@@ -175,8 +183,10 @@ export class Snapshot {
 
   move(resident: Resident, to: Host | undefined): void {
     const from = resident.host
-    if (from !== undefined)
-      Object.assign(from, { residents: from.residents.filter((one) => one !== resident), free: undefined })
+    if (from !== undefined) {
+      from.residents = from.residents.toSpliced(from.residents.lastIndexOf(resident), 1)
+      if (from.free !== undefined) subtract(from.free, requestsOfResident(resident), -1)
+    }
     if (to !== undefined) {
       to.residents.push(resident)
       to.lowestPriority = Math.min(to.lowestPriority, resident.pod.spec?.priority ?? 0)
@@ -184,6 +194,7 @@ export class Snapshot {
     }
     resident.host = to
     this.#undo?.push(() => this.move(resident, from))
+    this.#redo?.push(() => this.move(resident, to))
   }
 
   /**
@@ -208,6 +219,7 @@ export class Snapshot {
     const isOpen = hasReadyCondition(node) && !node.spec?.unschedulable && untolerated(node.spec?.taints) === undefined
     Object.assign(host, { node, exists, isOpen, free: undefined })
     this.#undo?.push(() => this.#change(host, former, existed))
+    this.#redo?.push(() => this.#change(host, node, exists))
   }
 }
 
@@ -219,8 +231,18 @@ export function tally(counts: Map<string, number>, key: string | undefined, chan
   else counts.set(key, count)
 }
 
-/** Returns the snapshot of these facts. It is built once for each observation, and shared by all of a planner's queries. */
-export const snapshotOf = memoize((facts: SnapshotFacts) => new Snapshot(facts))
+const lastOfPods = memoize((_pods: SnapshotFacts['pods']): { facts?: SnapshotFacts; snapshot?: Snapshot } => ({}))
+
+const hasSameObjects = (a: SnapshotFacts, b: SnapshotFacts): boolean =>
+  a.usesPlaceholders === b.usesPlaceholders &&
+  (['nodes', 'volumes', 'csiNodes', 'namespaces'] as const).every((kind) => isSameList(a[kind], b[kind]))
+
+/** Returns the snapshot of these facts. All queries share it, also those of later observations that have found the same objects. */
+export const snapshotOf = memoize((facts: SnapshotFacts): Snapshot => {
+  const last = lastOfPods(facts.pods)
+  if (last.facts && last.snapshot && hasSameObjects(last.facts, facts)) return last.snapshot
+  return Object.assign(last, { facts, snapshot: new Snapshot(facts) }).snapshot
+})
 
 /** Returns why the pod cannot run on the node, in the scheduler's words, or undefined if it can. */
 export type NodeCheck = (host: Host) => readonly string[] | undefined

@@ -127,7 +127,12 @@ class ListWatch<T extends KubeObject> implements Reflector {
     const { client, type, pageSize: limit } = this.#options
     const { beginList, listed = (object) => object } = this.#sink
     beginList?.()
-    return resumableList(client, type, listed, omitUndefined<ListOptions>({ ...this.#selection(), limit, signal }))
+    return resumableList(
+      client,
+      type,
+      listed,
+      omitUndefined<ListOptions>({ ...this.#selection(), limit, signal, slim: true }),
+    )
   }
 
   async #watchOnce(signal: AbortSignal): Promise<void> {

@@ -11,6 +11,8 @@ export interface ObjectRef {
 }
 
 export interface ListOptions {
+  /** Allows the client to drop `managedFields` from the objects, which makes them cheaper to parse. */
+  readonly slim?: boolean
   /** The namespace to list. By default, all namespaces are listed. */
   readonly namespace?: string
   readonly labelSelector?: string
@@ -33,8 +35,6 @@ export interface WatchOptions extends ListOptions {
   readonly timeoutSeconds?: number
   /** Requests a streaming list: the server first sends the existing objects, and then a bookmark with `k8s.io/initial-events-end`. */
   readonly sendInitialEvents?: boolean
-  /** Allows the client to drop `managedFields` from the objects, which makes them cheaper to parse. */
-  readonly slim?: boolean
   /** A callback that runs once the server has accepted the watch. */
   readonly opened?: () => void
 }

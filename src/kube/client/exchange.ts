@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { systemClock } from '../clock.ts'
 import { isKubeError, KubeError } from '../errors.ts'
 import { type HttpAnswer, type HttpRequest, isEviction, requestName, warningsOf } from './http-request.ts'
-import { parseSlim } from './parse-slim.ts'
+import { parseSlim, parseSlimPage } from './parse-slim.ts'
 import { errorOfAnswer } from './response-error.ts'
 import { readAnswer } from './stream-transport.ts'
 import type { Transport } from './transport.ts'
@@ -14,9 +14,10 @@ const CUT_RETRY_SECONDS = 1
 const MIN_RETRY_MS = 50
 const MAX_REFUSAL_BYTES = 1 << 20
 
-function parsed(text: string, slim = false): unknown {
+function parsed(text: string, { slim, isPage }: Pick<HttpRequest, 'slim' | 'isPage'> = {}): unknown {
   try {
-    return slim ? parseSlim<object>(text, (object) => object) : JSON.parse(text)
+    if (!slim) return JSON.parse(text)
+    return isPage ? parseSlimPage(text) : parseSlim<object>(text, (object) => object)
   } catch {
     return text
   }
@@ -68,7 +69,7 @@ async function withRetries<R>(
 
 function bodyOf(request: HttpRequest, answer: HttpAnswer): unknown {
   if (answer.contentType.includes('json')) {
-    const body = parsed(answer.text, request.slim)
+    const body = parsed(answer.text, request)
     if (typeof body !== 'string' || answer.text.startsWith('"')) return body
     throw new KubeError('ServerError', `${requestName(request)}: the answer says it is JSON and is not`, {
       status: answer.status,

@@ -243,6 +243,7 @@ async function list<T extends KubeObject>(
     method: 'GET',
     path,
     isPage: true,
+    slim: options.slim && !type.group.includes('.'),
     signal: options.signal,
   })
   return omitUndefined({

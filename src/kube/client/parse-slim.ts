@@ -10,6 +10,14 @@ const MANAGED_FIELDS = /,"managedFields":\[[^"[\]]*(?:"[^"\\]*(?:\\.[^"\\]*)*"[^
 const MAX_TEXT_LENGTH = 256 * 1024
 const MARK = 0
 
+const ALL_MANAGED_FIELDS = new RegExp(MANAGED_FIELDS, 'g')
+
+/**
+ * Parses a page of a built-in kind without any `managedFields`. Only a custom resource could have another field of that name.
+ * @throws SyntaxError if the text cannot be parsed.
+ */
+export const parseSlimPage = (text: string): unknown => JSON.parse(text.replace(ALL_MANAGED_FIELDS, ''))
+
 /**
  * Parses JSON, and leaves out the `metadata.managedFields` of the object that `objectIn` selects from the parsed value.
  * This is only an optimization: the result may keep its `managedFields`, for example if the text is very long or not

@@ -6,6 +6,7 @@ import { lacksProof } from '../../core/maintain/rounds/plan-round.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
 import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
+import { shareHost } from '../private-host.ts'
 import type { ClusterWatch } from './cluster-watch.ts'
 import type { ClusterPlan, RoundRequest } from './round-caller.ts'
 import { requestIn } from './round-driver.ts'
@@ -43,6 +44,7 @@ async function preview(
   { asked, caller }: RoundSession,
   judge: RoundJudge,
   watch: ClusterWatch,
+  host: ReturnType<typeof shareHost>,
 ): Promise<Omit<ClusterPlan, 'wave'>> {
   const { context, reading, state } = watch
   if (state.silence) return { context, isDue: true, note: `it does not answer: ${state.silence.message}` }
@@ -51,6 +53,7 @@ async function preview(
   const request = dryRunOf(asked, judge, watch)
   let plan: RolloutPlan | undefined
   const outcome = await runIn(caller, context, request, (own) => ({
+    startHost: host.start,
     say: (kind, text) => (kind === 'Info' ? undefined : own.say(kind, text)),
     async showPlan(choice) {
       plan = choice.plan
@@ -62,10 +65,11 @@ async function preview(
 
 export async function previewAll(session: RoundSession, judge: RoundJudge): Promise<ClusterPlan[]> {
   const plans: ClusterPlan[] = []
+  await using host = shareHost()
   // One dry run at a time needs the memory of one.
   for (const watch of session.watches)
     plans.push({
-      ...(await preview(session, judge, watch)),
+      ...(await preview(session, judge, watch, host)),
       wave: session.asked.waves.findIndex(({ contexts }) => contexts.includes(watch.context)) + 1,
     })
   return plans

@@ -13,11 +13,9 @@
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { compareNaturally } from '../../../base/compare-naturally.ts'
+import { memoize } from '../../../base/memoize.ts'
 import { plural } from '../../../base/plural.ts'
 import { isPostponed } from '../availability/long-jobs.ts'
-import { hasTargetFor } from '../availability/proof/targets.ts'
-import { trialScores } from '../availability/proof/untried.ts'
 import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
 import { notRestarted } from '../limits/not-restarted.ts'
@@ -25,11 +23,11 @@ import { isDead } from '../limits/repair.ts'
 import { usableWorkers } from '../limits/set-aside.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
-import { isDue, isOfEarlierPart, isResumed, isRetried } from '../state/command.ts'
+import { isDue, isOfEarlierPart } from '../state/command.ts'
 import { surgeRoom } from '../state/ledger.ts'
 import { named } from '../state/problem.ts'
 import { completedRestart } from '../state/restart.ts'
-import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
+import { differs, hasNode, isSchedulableWorker, isServing, type RunFacts } from '../state/run-facts.ts'
 import { isSuspect } from '../state/suspect.ts'
 import {
   blockageOf,
@@ -39,6 +37,7 @@ import {
   unansweredFailures,
   undrainableNodes,
 } from './blocked-nodes.ts'
+import { inOrder, leastBlocked, ORDINARY, rankOf, untriedFirst } from './node-order.ts'
 import { inStages, mayNeedNoTurn, type Stage } from './stages.ts'
 import { fitToJoin, oneVolumeEach, safeTogether } from './together.ts'
 import { byLabel, orderValue } from './user-order.ts'
@@ -68,7 +67,7 @@ export function orderedGroups({ spec, profile }: RunFacts): NodeGroup[] {
   return ordered
 }
 
-export function workOf(facts: RunFacts): Work {
+export const workOf = memoize((facts: RunFacts): Work => {
   const leftOut: LeftOut[] = []
   const queue: Stage[] = []
   for (const group of orderedGroups(facts)) {
@@ -86,7 +85,7 @@ export function workOf(facts: RunFacts): Work {
     queue: unfit.length > 0 ? [] : inStages(facts, queue),
     leftOut: [...leftOut, ...unfit, ...notRestarted(facts)],
   }
-}
+})
 
 /** Returns all nodes of the queue if an autoscaler is removing each, and one of them would be the first to get a command. */
 function unfitToGoFirst(facts: RunFacts, queue: readonly Stage[]): LeftOut[] {
@@ -94,18 +93,6 @@ function unfitToGoFirst(facts: RunFacts, queue: readonly Stage[]): LeftOut[] {
   if (facts.lock.changed !== undefined || !queue.every(({ candidates }) => candidates.every(isUnfit))) return []
   const message = 'an autoscaler is removing it, so it cannot be the node on which the command is tried'
   return queuedNodes({ queue, leftOut: [] }).map(({ name }) => ({ name, reason: NodeReason.BeingRemoved, message }))
-}
-
-const inOrder = (candidates: readonly ClusterNode[]): ClusterNode[] =>
-  candidates.toSorted((a, b) => rankOf(a) - rankOf(b) || compareNaturally(a.name, b.name))
-
-const ORDINARY = 3
-
-function rankOf(member: ClusterNode): number {
-  if (isStopped(member)) return 0
-  if (!isServing(member)) return 1
-  if (member.node?.mark !== undefined || isRetried(member) || isResumed(member)) return 2
-  return member.node?.holdsOperator || member.machine?.command?.goesLast ? 4 : ORDINARY
 }
 
 export interface BatchSelection {
@@ -138,32 +125,18 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
   const byCost = (a: ClusterNode, b: ClusterNode): number => cost(a) - cost(b)
   if (first.tier === undefined) return pickFrom(facts, first, first.candidates.toSorted(byCost))
   const stages = queue.filter(({ tier, candidates }) => tier === first.tier && candidates.every(isServing))
-  const blockage = blockageOf(facts)
   for (;;) {
-    const least = Math.min(...stages.flatMap(({ candidates }) => candidates.map(blockage)))
-    const isNext = (member: ClusterNode): boolean => blockage(member) === least
-    const leastBlocked = stages.flatMap(({ candidates }) => candidates.filter(isNext))
-    const [next] = untriedFirst(facts, leastBlocked)
-    const stage = stages.find(({ candidates }) => next && candidates.includes(next)) ?? first
-    const open = untriedFirst(facts, stage.candidates.filter(isNext))
+    const { stage = first, open } = leastBlocked(facts, stages, (one) => takesOnlyFirst(facts, one))
     if (!open.slice(0, 1).some((member) => discoverNoRoom(facts, member))) return pickFrom(facts, stage, open)
   }
 }
 
-/**
- * Puts the nodes with the most untried workloads first, so that every workload meets the change early. Without a
- * target, their pods would only move to other old nodes, so the order stays as it is.
- */
-function untriedFirst(facts: RunFacts, members: readonly ClusterNode[]): readonly ClusterNode[] {
-  const scores = members.length > 1 && hasTargetFor(facts, members.slice(0, 1)) ? trialScores(facts) : undefined
-  if (!scores?.size) return members
-  // Marked nodes still go first, and the operator's own node last.
-  const scored = members.map((member) => {
-    const rank = rankOf(member)
-    return { member, early: Number(rank < ORDINARY), score: rank === ORDINARY ? (scores.get(member.name) ?? 0) : 0 }
-  })
-  return scored.sort((a, b) => b.early - a.early || b.score - a.score).map(({ member }) => member)
-}
+/** Returns true if the stage's next batch is sure to be its first serving candidate alone, so that the others need no order. */
+const takesOnlyFirst = (facts: RunFacts, stage: Stage): boolean =>
+  facts.batch === undefined &&
+  facts.entries.size === 0 &&
+  placesIn(facts, stage) === 1 &&
+  usableWorkers(facts) === facts.counts.worker
 
 export const queuedNodes = ({ queue }: Work): ClusterNode[] => queue.flatMap(({ candidates }) => candidates)
 

@@ -9,6 +9,7 @@ import type { Taint } from '../../../api/builtin/node.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
+import { isSameList } from '../../../base/same-list.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { podName } from '../../drain/pod.ts'
 import { cordonedNode, nodeOf, restartedNode, taintedNode } from '../../placement/future-nodes.ts'
@@ -62,7 +63,18 @@ function roomRequest(facts: RunFacts): Pick<PlacementRequest, 'getsRoom' | 'prov
   }
 }
 
+const lastRequested = memoize(
+  (_facts: RunFacts): { going?: readonly ClusterNode[]; request?: PlacementRequest } => ({}),
+)
+
+/** Returns the same object as last time if the nodes are the same, by which a projection knows a batch that it has already placed. */
 export function placementRequest(facts: RunFacts, going: readonly ClusterNode[]): PlacementRequest {
+  const last = lastRequested(facts)
+  if (last.request && isSameList(last.going, going)) return last.request
+  return Object.assign(last, { going: [...going], request: requestFor(facts, going) }).request
+}
+
+function requestFor(facts: RunFacts, going: readonly ClusterNode[]): PlacementRequest {
   const { observed } = facts
   const leaving = going.map(({ name }) => name)
   const room = roomRequest(facts)

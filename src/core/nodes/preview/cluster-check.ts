@@ -8,7 +8,7 @@ import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeSelector } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
-import { atOnce } from '../../../base/steps.ts'
+import type { Steps } from '../../../base/steps.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { hasEmptyDirOnDisk, ownerName } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
@@ -29,7 +29,7 @@ import { dryRun } from './dry-run.ts'
 import { lifecycleNotes } from './plan-notes.ts'
 import { consequenceOf } from './planned-pods.ts'
 import { alreadyShort, foresee, interceptedEvictions, JOB_FIX, unrecoverable } from './planned-workloads.ts'
-import { type PredictedBatch, predictBatches } from './predict-batches.ts'
+import { type PredictedBatch, type Predicting, predictBatches } from './predict-batches.ts'
 
 interface NodeFinding {
   readonly node: string
@@ -67,7 +67,12 @@ export interface ClusterCheck {
 
 type Observed = Omit<NodesObserved, 'operation'> & { readonly scheduling: SchedulingFacts }
 
-export function checkCluster(observed: Observed, now: number, selector?: NodeSelector): ClusterCheck {
+export function* checkCluster(
+  observed: Observed,
+  now: number,
+  selector?: NodeSelector,
+  progress?: Predicting['progress'],
+): Steps<ClusterCheck> {
   const { scheduling, members } = observed
   const facts = dryRun(
     observed,
@@ -76,7 +81,7 @@ export function checkCluster(observed: Observed, now: number, selector?: NodeSel
   )
   const mismatch = selectionRefusal(facts.observed)?.message
   const work = workOf(facts)
-  const batches = atOnce(predictBatches(facts, work, Number.POSITIVE_INFINITY))
+  const batches = yield* predictBatches(facts, work, { mostPods: Number.POSITIVE_INFINITY, progress })
   const workers = batches.flatMap((batch) => batch.members.map(({ name }) => name))
   const findings = drainFindings(facts, scheduling, workers)
   const stops = [
@@ -85,7 +90,7 @@ export function checkCluster(observed: Observed, now: number, selector?: NodeSel
     ...batches.flatMap(withoutRoom),
     ...work.leftOut.map(({ name, reason, message }) => ({ node: name, reason, message: `it is left out: ${message}` })),
   ]
-  const { gaps, jobs, pods, others } = atOnce(foresee(facts, batches))
+  const { gaps, jobs, pods, others } = yield* foresee(facts, batches)
   // Pods without a controller are not reported as interrupted jobs, because such a pod blocks the drain of its node
   // instead of being ended.
   const bare = new Set(pods.filter((pod) => !controllerOf(pod)).map(ownerName))

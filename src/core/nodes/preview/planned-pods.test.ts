@@ -109,7 +109,7 @@ test.each([{}, { 'pv.kubernetes.io/provisioned-by': 'local-volume-provisioner-w2
     const rotation = plan(available(annotations), { strategy: 'Replace' })
     expect(rotation.leftOut).toEqual([])
     expect(notesOf(rotation)).toContainEqual(named)
-    expect(checkCluster(observe(available(annotations)), T0).notChecked).toContainEqual(named)
+    expect(atOnce(checkCluster(observe(available(annotations)), T0)).notChecked).toContainEqual(named)
     expect(notesOf(plan(available(annotations)))).not.toContainEqual(named)
   },
 )
@@ -141,7 +141,7 @@ test("a restart does not move a StatefulSet's pod away from its hostPath folder"
   const kept = [{ node: 'w2', reason: 'LocalData', message }]
   expect(plan(withFolder()).leftOut).toMatchObject(kept)
   expect(plan({ ...withFolder(), volumes: undefined }).leftOut).toMatchObject(kept)
-  expect(checkCluster(observe(withFolder()), T0).blocked).toMatchObject(kept)
+  expect(atOnce(checkCluster(observe(withFolder()), T0)).blocked).toMatchObject(kept)
 
   expect(plan(withFolder(), { overrides: { discardVolumes: ['default/db'] } }).leftOut).toEqual([])
   expect(plan(withFolder({ ownerKind: 'ReplicaSet' })).leftOut).toEqual([])
@@ -166,7 +166,7 @@ test('a prediction that reaches its limit of pods still has every batch, and say
   })
   const observed = { ...observedNodes(WORKERS.map((name) => aMember(name))), cluster: aManagedCluster(), scheduling }
   const facts = dryRun(observed, { type: 'Rollout' }, T0)
-  const batches = atOnce(predictBatches(facts, workOf(facts), 1))
+  const batches = atOnce(predictBatches(facts, workOf(facts), { mostPods: 1 }))
   expect(batches.map(({ placements }) => placements.length)).toEqual([1, 0, 0])
   expect(limitNotes(batches)).toMatchObject([{ level: 'Warning', message: expect.stringContaining('last 2 nodes') }])
 })
@@ -192,7 +192,7 @@ test('a scheduling group makes a placement unknown, and the plan names responder
 test('a check names a node on which somebody else is working', () => {
   const [first, ...others] = WORKERS.map((name) => aMember(name))
   const node = { ...first!.node!, conditions: [{ type: 'MaintenanceInProgress', status: 'True' }] as const }
-  expect(checkCluster(observe({}, [{ ...first!, node }, ...others]), T0).warnings).toMatchObject([
+  expect(atOnce(checkCluster(observe({}, [{ ...first!, node }, ...others]), T0)).warnings).toMatchObject([
     { node: 'w1', message: expect.stringContaining('MaintenanceInProgress') },
   ])
 })

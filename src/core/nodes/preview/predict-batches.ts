@@ -12,7 +12,7 @@ import type { Note } from '../../plan.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
 import { getsTrial, hasTrials } from '../availability/proof/untried.ts'
 import { findWorkload } from '../availability/workloads.ts'
-import { type BatchSelection, pickBatch, type Work } from '../batches/pick-batch.ts'
+import { type BatchSelection, pickBatch, placesIn, queuedNodes, type Work } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import type { Stage } from '../batches/stages.ts'
 import { roomProblem } from '../limits/room.ts'
@@ -39,18 +39,39 @@ export interface PredictedBatch extends Renewal {
  */
 const MAX_PLACED_PODS = 40_000
 
-export function* predictBatches(facts: RunFacts, { queue }: Work, mostPods = MAX_PLACED_PODS): Steps<PredictedBatch[]> {
+/** The number of pods after which the plan of a scheduled run may stop. The run itself checks each batch when its turn comes. */
+const MAX_UNREAD_PODS = 1_000
+
+export interface Predicting {
+  readonly mostPods?: number | undefined
+  /** Set if nobody will read the plan. It then stops predicting early, unless it has found a problem, and only lists the other workers. */
+  readonly isUnattended?: boolean | undefined
+  /** The prediction keeps this up to date, for a caller that looks at it between two steps. */
+  readonly progress?: { planned: number; total: number } | undefined
+}
+
+export function* predictBatches(
+  facts: RunFacts,
+  { queue }: Work,
+  { mostPods = MAX_PLACED_PODS, isUnattended, progress }: Predicting = {},
+): Steps<PredictedBatch[]> {
   const course: Prediction = {
     cluster: createProjection(facts),
-    left: queue.map(({ candidates, ...stage }) => ({ ...stage, names: new Set(candidates.map(({ name }) => name)) })),
+    left: queue.filter(({ candidates }) => candidates.length > 0),
     isClean: false,
   }
   const batches: PredictedBatch[] = []
   let placed = 0
+  const counts = Object.assign(progress ?? {}, { planned: 0, total: queuedNodes({ queue, leftOut: [] }).length })
   for (let batch = nextBatch(course); batch !== undefined; batch = nextBatch(course)) {
     const isBeyondLimit = placed >= mostPods
     batches.push({ ...batch, isBeyondLimit })
     placed += batch.placements.length
+    counts.planned += batch.members.length
+    if (isUnattended && placed >= MAX_UNREAD_PODS && isRoutine(course, batches)) {
+      batches.push(...listedBatches(course))
+      break
+    }
     if (!isBeyondLimit && placed >= mostPods) course.cluster.forgetPods()
     yield
   }
@@ -58,6 +79,25 @@ export function* predictBatches(facts: RunFacts, { queue }: Work, mostPods = MAX
     ...batch,
     members: batch.members.map((member) => facts.byName.get(member.name) ?? member),
   }))
+}
+
+/** A schedule has to know whether all of its nodes wait for room, so a plan that has met a wait goes on. */
+const isRoutine = ({ left }: Prediction, batches: readonly PredictedBatch[]): boolean =>
+  left.every(({ group }) => group.type === 'worker') && batches.every(({ waitsFor }) => waitsFor.length === 0)
+
+function listedBatches({ cluster, left }: Prediction): PredictedBatch[] {
+  return left.flatMap((stage) => {
+    const size = placesIn(cluster.facts, stage)
+    const batches = Map.groupBy(stage.candidates, (_, at) => Math.floor(at / size)).values()
+    return [...batches].map((members) => ({
+      group: stage.group.name,
+      members,
+      placements: [],
+      tried: [],
+      waitsFor: [],
+      isBeyondLimit: true,
+    }))
+  })
 }
 
 export function limitNotes(batches: readonly Pick<PredictedBatch, 'members' | 'isBeyondLimit'>[]): Note[] {
@@ -95,8 +135,8 @@ export function trialNotes(facts: RunFacts, batches: readonly PredictedBatch[]):
 
 interface Prediction {
   readonly cluster: ProjectedCluster
-  /** The stages with the names of their nodes that are still to be done, in order. */
-  readonly left: readonly (Omit<Stage, 'candidates'> & { readonly names: Set<string> })[]
+  /** The stages with their nodes that are still to be done, in order. */
+  left: readonly Stage[]
   /**
    * Whether a batch of workers has passed the preflight checks while every node was in service. Later batches of
    * workers then only need the check that their pods fit elsewhere.
@@ -108,11 +148,14 @@ function nextBatch(course: Prediction): PredictedBatch | undefined {
   const first = pick(course)
   if (first === undefined) return undefined
   const waitsFor = [...spent(first), ...preflightOf(course, first)]
-  if (waitsFor.length > 0) course.cluster.assumeRecovered(new Set(first.members.map(({ name }) => name)))
+  if (waitsFor.length > 0) assumeRecovered(course, first)
   const { group, members } = first.members.length > 0 ? first : (pick(course) ?? first)
   if (members.length === 0) return undefined
   const renewal = course.cluster.renew(members)
-  for (const { names } of course.left) for (const { name } of members) names.delete(name)
+  const done = new Set(members.map(({ name }) => name))
+  course.left = course.left
+    .map((stage) => ({ ...stage, candidates: stage.candidates.filter(({ name }) => !done.has(name)) }))
+    .filter(({ candidates }) => candidates.length > 0)
   return {
     group: group.name,
     members,
@@ -121,15 +164,16 @@ function nextBatch(course: Prediction): PredictedBatch | undefined {
   }
 }
 
-function pick({ cluster, left }: Prediction): BatchSelection | undefined {
-  const { facts } = cluster
-  const queue = left
-    .filter(({ names }) => names.size > 0)
-    .map(({ names, ...stage }) => ({
-      ...stage,
-      candidates: [...names].flatMap((name) => facts.byName.get(name) ?? []),
-    }))
-  return pickBatch(facts, { queue, leftOut: [] })
+const pick = ({ cluster, left }: Prediction): BatchSelection | undefined =>
+  pickBatch(cluster.facts, { queue: left, leftOut: [] })
+
+function assumeRecovered(course: Prediction, { members }: BatchSelection): void {
+  course.cluster.assumeRecovered(new Set(members.map(({ name }) => name)))
+  const { byName } = course.cluster.facts
+  course.left = course.left.map((stage) => ({
+    ...stage,
+    candidates: stage.candidates.map((one) => byName.get(one.name) ?? one),
+  }))
 }
 
 function preflightOf(course: Prediction, { group, members }: BatchSelection): readonly Problem[] {

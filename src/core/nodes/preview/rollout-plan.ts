@@ -53,7 +53,7 @@ import { folderNotes, placementNotes, withPods } from './planned-pods.ts'
 import { withRetirement } from './planned-retirement.ts'
 import { roomNotes } from './planned-room.ts'
 import { foresee, workloadNotes } from './planned-workloads.ts'
-import { limitNotes, predictBatches, trialNotes } from './predict-batches.ts'
+import { limitNotes, type Predicting, predictBatches, trialNotes } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
 
 export interface RolloutObserved
@@ -71,7 +71,12 @@ export interface RolloutObserved
   readonly problems: ProviderProblems
 }
 
-export function* planRollout(observed: RolloutObserved, request: RolloutRequest, now: number): Steps<RolloutPlan> {
+export function* planRollout(
+  observed: RolloutObserved,
+  request: RolloutRequest,
+  now: number,
+  predicting?: Predicting,
+): Steps<RolloutPlan> {
   const { facts, unknown } = factsOf(observed, request, now)
   const work = observed.machinesKnown && observed.nodesKnown ? workOf(facts) : { queue: [], leftOut: [] }
   const pace = paceOf({
@@ -83,7 +88,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
   })
   const { batches, placements, notes, gaps } = yield* request.type === 'Scale'
     ? scaleBatches(facts, pace)
-    : rolloutBatches(facts, work, pace)
+    : rolloutBatches(facts, work, pace, predicting)
   const refused = [...unknown, ...refusals(observed, facts)]
   const plan = omitUndefined<RolloutPlan>({
     cluster: observed.cluster.metadata.name,
@@ -181,8 +186,8 @@ interface PlannedBatches {
  */
 const NODES_WITH_ALL_PODS = 500
 
-function* rolloutBatches(facts: RunFacts, work: Work, pace: Pace): Steps<PlannedBatches> {
-  const predicted = yield* predictBatches(facts, work)
+function* rolloutBatches(facts: RunFacts, work: Work, pace: Pace, predicting?: Predicting): Steps<PlannedBatches> {
+  const predicted = yield* predictBatches(facts, work, predicting)
   const first = new Set(predicted.flatMap(({ members }) => members).slice(0, NODES_WITH_ALL_PODS))
   const listed = (member: ClusterNode, all: readonly PodPlacement[]) =>
     first.has(member) ? all : all.filter(({ verdict }) => verdict !== 'Fits')

@@ -27,7 +27,12 @@ export async function checkNodes(
   const { output, signal } = context
   const cluster = connectUserCluster(context, choice)
   await noteRun(context, cluster)
-  const found = await checkWorkers(cluster.client, cluster.clock, groups, selector)
+  const found = await checkWorkers(
+    cluster.client,
+    cluster.clock,
+    { groups, selector },
+    (text) => context.quiet || output.note(text),
+  )
     .catch((cause: unknown) => {
       signal.throwIfAborted()
       throw clusterError(cluster, cause, NEEDED_RIGHTS)

@@ -123,7 +123,7 @@ export const dueEarlyTrials = memoize((facts: RunFacts): TrimmedPod[] =>
 export const areTrialsReady = (facts: RunFacts): boolean =>
   workloadsOnTrial(facts).every((workload) => witnessesOf(facts, workload).some((pod) => isReadyPod(facts, pod)))
 
-const workloadsWithTrial = memoize((_observation: SchedulingFacts): { all?: Workload[] } => ({}))
+const workloadsWithTrial = memoize((_owner: SchedulingFacts | ReadonlySet<string>): { all?: Workload[] } => ({}))
 
 const nodesOfPods = memoize((pods: readonly TrimmedPod[]): string[] => [
   ...new Set(pods.filter(isLive).map(nodeNameOf)),
@@ -146,7 +146,10 @@ export const trialScores = memoize((facts: RunFacts): ReadonlyMap<string, number
       failedControllers.map((uid) => findWorkload(facts, uid)),
     ),
   )
-  for (const workload of cached.all.filter((one) => isTrialDue(facts, one))) {
+  // Within one dry run, a workload that has been tried stays so, and need not be looked at again.
+  const open = facts.assumedTried ? workloadsWithTrial(facts.assumedTried) : {}
+  open.all = (open.all ?? cached.all).filter((one) => isTrialDue(facts, one))
+  for (const workload of open.all) {
     const nodes = nodesOfPods(workload.pods)
     const weight = (failed.has(workload) ? MAX_PODS_OF_NODE : 1) + 1 / (nodes.length * MAX_PODS_OF_NODE)
     for (const node of nodes) scores.set(node, (scores.get(node) ?? 0) + weight)

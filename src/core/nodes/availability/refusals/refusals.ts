@@ -10,7 +10,6 @@ import { memoize } from '../../../../base/memoize.ts'
 import { describeViolations, standardsOf } from '../../../../base/pod-security/standards.ts'
 import { isGroupWorker } from '../../../drain/pod-groups.ts'
 import type { SchedulingFacts } from '../../../placement/model.ts'
-import { snapshotOf } from '../../../placement/snapshot.ts'
 import { hooksOf } from '../../state/hooks.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { createdAt } from '../pod-health.ts'
@@ -35,21 +34,26 @@ export function creationRefusal({ observed }: RunFacts, { uid, object }: Workloa
   return (failure ?? event)?.message
 }
 
+/** Every pass asks about every workload, and few of them have changed since the last. */
+const livePodsOf = memoize((pods: readonly TrimmedPod[]) => {
+  const live = pods.filter(isLive)
+  const newest = live.reduce<TrimmedPod | undefined>(
+    (best, one) => (best && createdAt(best) >= createdAt(one) ? best : one),
+    undefined,
+  )
+  return { leaders: live.filter((pod) => !isGroupWorker(pod)).length, newest }
+})
+
 /**
  * Returns why an evicted pod of the workload would not be recreated, or undefined if no reason is known. Objects that
  * Kobe cannot read are assumed to allow the pod.
  */
 export function lastingRefusal(facts: RunFacts, workload: Workload): string | undefined {
   const { scheduling } = facts.observed
-  const live = workload.pods.filter(isLive)
-  const refusal =
-    live.filter((pod) => !isGroupWorker(pod)).length < workload.wanted ? creationRefusal(facts, workload) : undefined
+  const { leaders, newest: pod } = livePodsOf(workload.pods)
+  const refusal = leaders < workload.wanted ? creationRefusal(facts, workload) : undefined
   if (refusal !== undefined && !isQuotaJustFull(refusal)) return refusal
   // The newest pod is the model for the replacement, unless its StatefulSet has yet to update it to the current revision.
-  const pod = live.reduce<TrimmedPod | undefined>(
-    (newest, one) => (newest && createdAt(newest) >= createdAt(one) ? newest : one),
-    undefined,
-  )
   if (scheduling === undefined || pod === undefined) return undefined
   const gate = gateRefusal(facts, ({ webhook }) => selectsPod(scheduling, webhook, pod.metadata))
   const hasOwnRevision = workload.kind === 'StatefulSet' && !isGroupWorker(pod)
@@ -120,8 +124,18 @@ function accountRefusal({ serviceAccounts }: SchedulingFacts, { metadata, spec }
 }
 
 function securityRefusal(scheduling: SchedulingFacts, pod: TrimmedPod): string | undefined {
-  const namespace = snapshotOf(scheduling).namespaces?.get(pod.metadata.namespace ?? '')
-  const { name, labels, managedFields = [] } = namespace?.metadata ?? {}
+  const namespace = scheduling.namespaces && byName(scheduling.namespaces).get(pod.metadata.namespace ?? '')
+  return (namespace && violationsIn(namespace)(pod)) || undefined
+}
+
+const byName = memoize((all: readonly KubeObject[]) => new Map(all.map((one) => [one.metadata.name, one])))
+
+const violationsIn = memoize((namespace: KubeObject) =>
+  memoize((pod: TrimmedPod) => violationsOf(namespace, pod) ?? ''),
+)
+
+function violationsOf({ metadata }: KubeObject, pod: TrimmedPod): string | undefined {
+  const { name, labels, managedFields = [] } = metadata
   // The API server may exempt a pod from Pod Security admission. Kobe can see that only if the pod was created after
   // the namespace last changed, and so was admitted under its present labels.
   const wasAdmitted =
