@@ -238,7 +238,16 @@ const passes = changes.every(
   ({ wallRatio, addedMiBOfNode }) =>
     wallRatio <= BASELINE_BOUNDS.wallRatio && addedMiBOfNode <= BASELINE_BOUNDS.addedMiBOfNode,
 )
-const figures = { bench: 'containers', ok: passes, ...cold, warmLease, warmUpstream, firstLoadOfNodeImage, ratios, goals }
+const figures = {
+  bench: 'containers',
+  ok: passes,
+  ...cold,
+  warmLease,
+  warmUpstream,
+  firstLoadOfNodeImage,
+  ratios,
+  goals,
+}
 const beside = { commit: baseline.commit, changes, largest: BASELINE_BOUNDS }
 console.log(JSON.stringify({ ...figures, baseline: beside }, null, 2))
 process.exitCode = passes ? 0 : 1

@@ -3,8 +3,8 @@ name: kobe
 description: Warm, leasable cluster pools and rolling node changes for Kubernetes.
 type: application
 # `npm run generate` copies both versions from package.json.
-version: 0.10.0
-appVersion: 0.10.0
+version: 0.11.0
+appVersion: 0.11.0
 # For the preStop sleep action, and optionalOldSelf in the CRDs.
 kubeVersion: ">=1.30.0-0"
 keywords: [operator, ephemeral-clusters, ci, node-rotation]

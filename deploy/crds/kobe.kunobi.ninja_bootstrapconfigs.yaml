@@ -33,7 +33,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: The files and job. `{{name}}` is replaced with the parameter of that name. A placeholder without a parameter is left as it is, and an Event reports it.
+              description: The files and job. `{{name}}` is replaced with the parameter of that name. A parameter without a value is left as it is, and an Event reports it.
               type: object
               properties:
                 files:

@@ -386,7 +386,7 @@ spec:
                   type: integer
                   default: 0
                 extensionKeys:
-                  description: Marks of the latest extensions that had an idempotency key, so that a repeated request adds no more time.
+                  description: Records of the latest extensions that had an idempotency key, so that a repeated request adds no more time.
                   x-kubernetes-list-type: atomic
                   maxItems: 16
                   type: array

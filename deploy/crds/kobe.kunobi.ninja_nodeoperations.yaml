@@ -267,7 +267,7 @@ spec:
                   description: Skips an Upgrade's check for APIs that the target version no longer serves.
                   type: boolean
                 allowNewTarget:
-                  description: Lets `version` replace the target of an unfinished upgrade.
+                  description: Lets `version` replace the target version of an unfinished upgrade.
                   type: boolean
                 group:
                   description: The worker group to scale. Required with `size` if there are several.
@@ -1153,7 +1153,7 @@ spec:
         - name: Cluster
           type: string
           jsonPath: .spec.clusterRef.name
-          description: The target cluster.
+          description: The cluster that the operation changes.
         - name: Type
           type: string
           jsonPath: .spec.type

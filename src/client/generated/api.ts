@@ -441,9 +441,9 @@ export type Operations = {
       version?: string
       /** For an upgrade, accept that a control plane of one or two nodes is interrupted. */
       allowApiDowntime?: boolean
-      /** For an upgrade, skip the check for API versions that the target no longer serves. */
+      /** For an upgrade, skip the check for API versions that the target version no longer serves. */
       allowRemovedApis?: boolean
-      /** For an upgrade, abandon the target of an unfinished upgrade. */
+      /** For an upgrade, abandon the target version of an unfinished upgrade. */
       allowNewTarget?: boolean
       /** For a scaling operation, the worker group, if there are several. */
       group?: string
@@ -1138,7 +1138,7 @@ export type ClusterPolicy = {
   reason?: string
   /** What is outdated, and what the next operation waits for. */
   message?: string
-  /** Since when the cluster has been on target and healthy (RFC 3339). */
+  /** Since when the cluster has been up to date and healthy (RFC 3339). */
   settledSince?: string
   /** In a fleet: every state but `Healthy` counts against its limit. */
   fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
@@ -2592,9 +2592,9 @@ export type OperationRequest = {
   version?: string
   /** For an upgrade, accept that a control plane of one or two nodes is interrupted. */
   allowApiDowntime?: boolean
-  /** For an upgrade, skip the check for API versions that the target no longer serves. */
+  /** For an upgrade, skip the check for API versions that the target version no longer serves. */
   allowRemovedApis?: boolean
-  /** For an upgrade, abandon the target of an unfinished upgrade. */
+  /** For an upgrade, abandon the target version of an unfinished upgrade. */
   allowNewTarget?: boolean
   /** For a scaling operation, the worker group, if there are several. */
   group?: string
@@ -4448,7 +4448,7 @@ export type RolloutPlan = {
   notes: Note[]
 }
 
-/** The target and pace of a rotation. Unknown fields are rejected. */
+/** The desired settings and the pace of a rotation. Unknown fields are rejected. */
 export type RotationRequest = {
   /** The target image. Default: the image and settings that are stored. */
   image?: string

@@ -12,7 +12,9 @@ export const ScaleUpgradeFields = Type.Object({
     text('For an upgrade, the full Kubernetes version, such as `1.34.2`.', { minLength: 1, maxLength: 64 }),
   ),
   allowApiDowntime: optional(flag('For an upgrade, accept that a control plane of one or two nodes is interrupted.')),
-  allowRemovedApis: optional(flag('For an upgrade, skip the check for API versions that the target version no longer serves.')),
+  allowRemovedApis: optional(
+    flag('For an upgrade, skip the check for API versions that the target version no longer serves.'),
+  ),
   allowNewTarget: optional(flag('For an upgrade, abandon the target version of an unfinished upgrade.')),
   group: optional(
     text('For a scaling operation, the worker group, if there are several.', { minLength: 1, maxLength: 63 }),

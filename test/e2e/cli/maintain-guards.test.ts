@@ -128,7 +128,11 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
 
   test('a command that reboots another node stops the run, and a resume accepts that', async () => {
     await using world = await startMaintainWorld(cli)
-    await expectEnd(world.shell('kobe node maintain --yes -- ./patch.sh {name}'), 2, '{name}, which is not a known parameter')
+    await expectEnd(
+      world.shell('kobe node maintain --yes -- ./patch.sh {name}'),
+      2,
+      '{name}, which is not a known parameter',
+    )
     world.script('worker-1', 'hold')
     const run = world.shell('kobe node maintain --yes --settle-time 0s --soak 0s -- ./patch.sh')
     await run.runsFor('worker-1')

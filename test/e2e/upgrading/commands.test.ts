@@ -20,9 +20,12 @@ const LIST = `
 const spellingsIn = async (root: string) =>
   (await ok(NODE, ['--input-type=module', '--eval', LIST, join(root, 'src/cli/command-table.ts')])).split('\n')
 
-test.runIf(needs('git-history'))('every command and option of the last release is still there, unless the changelog says otherwise', async () => {
-  const release = openBaseline(LAST_RELEASE)
-  onTestFinished(release.remove)
-  const [released, present] = await Promise.all([spellingsIn(release.root), spellingsIn(ROOT)])
-  expect(released.filter((line) => !present.includes(line))).toEqual(['kobe node rotate --drain-timeout true'])
-})
+test.runIf(needs('git-history'))(
+  'every command and option of the last release is still there, unless the changelog says otherwise',
+  async () => {
+    const release = openBaseline(LAST_RELEASE)
+    onTestFinished(release.remove)
+    const [released, present] = await Promise.all([spellingsIn(release.root), spellingsIn(ROOT)])
+    expect(released.filter((line) => !present.includes(line))).toEqual(['kobe node rotate --drain-timeout true'])
+  },
+)

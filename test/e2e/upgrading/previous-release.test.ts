@@ -14,11 +14,13 @@ import { commandsUnder } from '../install/support.ts'
 const RELEASES = [
   { commit: '2a887e5', simulates: false, initialObjects: '' },
   { commit: '3a7d871', simulates: true, initialObjects: '' },
-  ...['c80f35c0', '46461230', '66ec31b0', 'a5922175', 'de236b8d', '86295422', 'ef1aad8a', 'f25555a2', LAST_RELEASE].map((commit) => ({
-    commit,
-    simulates: true,
-    initialObjects: 'node/simulated-1\nstorageclass.storage.k8s.io/standard\nendpoints/kubernetes\n',
-  })),
+  ...['c80f35c0', '46461230', '66ec31b0', 'a5922175', 'de236b8d', '86295422', 'ef1aad8a', 'f25555a2', LAST_RELEASE].map(
+    (commit) => ({
+      commit,
+      simulates: true,
+      initialObjects: 'node/simulated-1\nstorageclass.storage.k8s.io/standard\nendpoints/kubernetes\n',
+    }),
+  ),
 ]
 
 /** Waits until the cluster has either simulated a failing Job, or has said that nothing runs it. */

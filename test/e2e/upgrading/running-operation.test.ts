@@ -66,7 +66,8 @@ test.runIf(needs('kubectl', 'git-history')).each([
   await world.until('worker-2 is draining', async () => (await podOf(world, 'lingers'))?.metadata.deletionTimestamp)
   await world.until('worker-1 is counted', async () => (await world.operation('resize')).status?.counts?.done === 1)
   await stopRelease()
-  if (commit !== LAST_RELEASE) await admin(`replace -f ${ROOT}/deploy/rbac/operator.yaml -f ${ROOT}/deploy/rbac/nodes.yaml`)
+  if (commit !== LAST_RELEASE)
+    await admin(`replace -f ${ROOT}/deploy/rbac/operator.yaml -f ${ROOT}/deploy/rbac/nodes.yaml`)
 
   startOperator(ROOT)
   await finishDrain()

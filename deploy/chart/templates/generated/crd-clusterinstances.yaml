@@ -1138,7 +1138,7 @@ spec:
                         type: string
                       params:
                         type: object
-                        description: Values for the `{{ "{{" }}name}}` placeholders of the BootstrapConfig.
+                        description: Values for the `{{ "{{" }}name}}` parameters of the BootstrapConfig.
                         additionalProperties:
                           type: string
                         default: {}

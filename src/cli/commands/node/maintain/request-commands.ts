@@ -72,5 +72,8 @@ export function refuseUnknownPlaceholder({ rest }: CommandInput): void {
     (word) => /^(?:\S*[=@])?(\{(?!context\}|round-start\})[\w-]+\})$/.exec(word)?.[1] ?? [],
   )
   if (unknown !== undefined)
-    throw usageError(`the command has ${unknown}, which is not a known parameter`, 'name the node with {node} or {address}')
+    throw usageError(
+      `the command has ${unknown}, which is not a known parameter`,
+      'name the node with {node} or {address}',
+    )
 }
