@@ -9,7 +9,7 @@ const times = readTimes(RECORD)
 
 const GUARDS = [
   ['src/core/nodes/run/before-removal.ts', 'test/integration/nodes/safeguards/retire.test.ts'],
-  ['src/core/nodes/run/before-removal.ts', 'test/integration/nodes/safeguards-wide/retire.test.ts'],
+  ['src/core/nodes/retire/early-trials.ts', 'test/integration/nodes/safeguards-wide/retire.test.ts'],
   ['src/core/nodes/run/plan-batch.ts', 'test/integration/nodes/safeguards/maintain.test.ts'],
   ['src/core/nodes/run/plan-batch.ts', 'test/integration/nodes/safeguards-wide/maintain.test.ts'],
   ['src/core/nodes/run/before-removal.ts', 'test/integration/nodes/kept-scenarios.test.ts'],

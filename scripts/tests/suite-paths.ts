@@ -65,6 +65,8 @@ export const SUITE_PATHS: Readonly<Record<string, readonly string[]>> = {
     'src/{providers/command,cli/commands/node/retire,wording}/**',
   ],
   'proofs/explore/waves': ['src/{runs,core/maintain}/rounds/**', 'test/explore/waves/**'],
+  'integration/nodes/safeguards*/retire': ['src/core/nodes/retire/**'],
+  'integration/nodes/safeguards*/maintain': [NODE_DECISIONS, RUNS],
   'integration/nodes/safeguards-wide': ['src/core/nodes/*/{window,slide-window,together}.ts'],
   'integration/nodes/{borrowed-pod,endings,kept-scenarios,left-out,safeguards}': [
     NODE_DECISIONS,

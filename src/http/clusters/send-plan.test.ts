@@ -6,7 +6,7 @@ import { keepingAlive } from './send-plan.ts'
 async function serve(planning: () => Promise<object>): Promise<string> {
   const app = Fastify().get('/plan', (_request, reply) => keepingAlive(reply, planning(), 20))
   onTestFinished(() => app.close())
-  return await app.listen({ host: '127.0.0.1' })
+  return await app.listen({ host: '127.0.0.1', port: 0 })
 }
 
 test('a plan that takes long begins with spaces, and is valid JSON', async () => {

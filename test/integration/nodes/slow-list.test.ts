@@ -1,6 +1,8 @@
 /** A run waits for a list of pods that takes minutes, as that of a large cluster or over a slow link does. */
 
 import { expect, test } from 'vitest'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { MAX_NODES } from '../../../src/core/maintain/record/record.ts'
 import { inNights } from '../../support/harness/nights-world.ts'
 import { inFleet, runRound, waveOf } from '../../support/harness/virtual-round.ts'
 import { runVirtually } from '../../support/harness/virtual-run.ts'
@@ -20,6 +22,18 @@ test.each([
     expect(said).toContain("listing the cluster's nodes and pods: 2 objects so far")
   }),
 )
+
+test('a run of too many nodes is refused before it lists any pod', () =>
+  inNights(async ({ world }) => {
+    const [model] = world.api.all(NODES).filter(({ metadata }) => metadata.name === 'worker-1')
+    for (let count = 4; count <= MAX_NODES; count++)
+      await world.api.client().create(NODES, { ...model!, metadata: { name: `extra-${count}` } })
+    const said: string[] = []
+    const { error } = await runVirtually({ ...world, ...SLOW }, { said, command: async () => 0 })
+    expect(error).toMatchObject({ kind: 'Refused' })
+    expect(JSON.stringify([error, error?.message])).toContain('one run takes at most 2000 nodes, and not 2001')
+    expect(said.join()).not.toContain('listing')
+  }))
 
 test('a round plans and changes every cluster, although listing one takes longer than an answer may', () => {
   const size = { workers: 2, replicas: 4 }

@@ -10,7 +10,6 @@ import { OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
 import type { RolloutPlan } from '../../nodes/plan-table.ts'
 import { announcePlan, askBeforeForcing, PREVIEW_OR_RUN_OPTIONS, printDryRun } from '../../nodes/preview-or-run.ts'
 import { SCOPE_OPTIONS, scopeOf } from '../../nodes/rollout-options.ts'
-import { usageError } from '../../user-error.ts'
 
 type RotateBody = Input<'rotateCluster'>['body']
 

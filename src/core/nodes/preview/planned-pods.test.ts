@@ -171,6 +171,26 @@ test('a prediction that reaches its limit of pods still has every batch, and say
   expect(limitNotes(batches)).toMatchObject([{ level: 'Warning', message: expect.stringContaining('last 2 nodes') }])
 })
 
+test.each([
+  ['stops early if every pod fits', {}, [false, true, true]],
+  ['goes on once a node has had to wait for room', { nodeSelector: { pool: 'gone' } }, [false, false, false]],
+])('the prediction of a scheduled run %s', (_title, spec, isBeyondLimit) => {
+  const scheduling = schedulingFacts({
+    nodes: WORKERS.map((name) => ({
+      ...placementNode(name),
+      status: { ...placementNode(name).status, allocatable: { cpu: '1000', pods: '2000' } },
+    })),
+    pods: WORKERS.flatMap((node) =>
+      Array.from({ length: 1_000 }, (_, at) => placementPod(`${node}-${at}`, node, spec)),
+    ),
+  })
+  const observed = { ...observedNodes(WORKERS.map((name) => aMember(name))), cluster: aManagedCluster(), scheduling }
+  const facts = dryRun(observed, { type: 'Rollout' }, T0)
+  const batches = atOnce(predictBatches(facts, workOf(facts), { isUnattended: true }))
+  expect(batches.flatMap(({ members }) => members.map(({ name }) => name))).toEqual(WORKERS)
+  expect(batches.map((batch) => batch.isBeyondLimit)).toEqual(isBeyondLimit)
+})
+
 test('a scheduling group makes a placement unknown, and the plan names responders and the work of others', () => {
   const spec = { schedulingGroup: { podGroupName: 'training' }, evictionResponders: [{ name: 'example.com/migrator' }] }
   const [first, ...others] = WORKERS.map((name) => aMember(name))
