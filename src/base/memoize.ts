@@ -37,3 +37,22 @@ export function memoizePair<Owner extends object, Key, Result>(compute: (owner: 
     return results.get(key) as Result
   }
 }
+
+/**
+ * Like `memoize`, but also reuses the last result for a key that has the same `anchorOf` and is equal to the last such key. The result
+ * lives for as long as that anchor.
+ */
+export function memoizeEqual<Key extends object, Result extends object>(
+  anchorOf: (key: Key) => object,
+  isEqual: (a: Key, b: Key) => boolean,
+  compute: (key: Key) => Result,
+): Memoized<Key, Result> {
+  const lasts = new WeakMap<object, { readonly key: Key; readonly result: Result }>()
+  return memoize((key: Key) => {
+    const last = lasts.get(anchorOf(key))
+    if (last !== undefined && isEqual(last.key, key)) return last.result
+    const result = compute(key)
+    lasts.set(anchorOf(key), { key, result })
+    return result
+  })
+}

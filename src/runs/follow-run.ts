@@ -4,6 +4,7 @@ import { formatDuration } from '../api/duration.ts'
 import type { NodeCause } from '../api/node-outcomes.ts'
 import type { NodeOperationStatus } from '../api/v1alpha1/node-operation.ts'
 import { errorMessage } from '../base/error-message.ts'
+import type { RunRecord } from '../core/maintain/record/record.ts'
 import { MAX_OUTAGE_MS } from '../core/maintain/record/run-life.ts'
 import type { RolloutPlan } from '../core/nodes/state/cluster-insight.ts'
 import { hasEnded, reasonOf } from '../core/nodes/state/operation.ts'
@@ -33,6 +34,10 @@ export interface Ended extends NodeOperationStatus {
 }
 
 const TICK_MS = 250
+/** Each poll reads every node, so a large run polls less often. With 2,000 nodes, it does so once a second. */
+const NODES_PER_MS = 2
+
+const tickOf = ({ nodes = [] }: RunRecord): number => Math.max(TICK_MS, nodes.length / NODES_PER_MS)
 
 /**
  * Returns a logger that reports each distinct error of the controller once. It reports nothing while the lock is not
@@ -79,10 +84,13 @@ function watchLock({ caller, cluster: { clock }, lock, runner }: Run): () => boo
   }
 }
 
-async function keepPolling({ runner, log, caller, cluster: { clock } }: Run, signal: AbortSignal): Promise<void> {
+async function keepPolling(
+  { runner, log, caller, store, cluster: { clock } }: Run,
+  signal: AbortSignal,
+): Promise<void> {
   while (!signal.aborted) {
     await runner.poll().catch((err: unknown) => log.warn({ err }, 'trying again'))
-    await clock.after(caller.virtual?.tickMs ?? TICK_MS, signal)
+    await clock.after(caller.virtual?.tickMs ?? tickOf(store.record), signal)
   }
 }
 
@@ -124,7 +132,7 @@ export async function followRun(run: Run, plan: RolloutPlan): Promise<Ended | un
   }
   while (!runner.isOver && !caller.kill.aborted && !lock.lost && !mustGiveUp()) {
     if (caller.cancel.aborted && !runner.operation?.spec.cancel) await runner.cancel()
-    await cluster.clock.after(caller.virtual?.tickMs ?? TICK_MS / 5)
+    await cluster.clock.after(caller.virtual?.tickMs ?? tickOf(store.record) / 5)
     show()
   }
   stopped.abort()

@@ -5,7 +5,7 @@ import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
-import { memoize } from '../../base/memoize.ts'
+import { memoizeEqual } from '../../base/memoize.ts'
 import { isSameList } from '../../base/same-list.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { PodIndex } from './pod-index.ts'
@@ -231,18 +231,16 @@ export function tally(counts: Map<string, number>, key: string | undefined, chan
   else counts.set(key, count)
 }
 
-const lastOfPods = memoize((_pods: SnapshotFacts['pods']): { facts?: SnapshotFacts; snapshot?: Snapshot } => ({}))
-
 const hasSameObjects = (a: SnapshotFacts, b: SnapshotFacts): boolean =>
   a.usesPlaceholders === b.usesPlaceholders &&
   (['nodes', 'volumes', 'csiNodes', 'namespaces'] as const).every((kind) => isSameList(a[kind], b[kind]))
 
 /** Returns the snapshot of these facts. All queries share it, also those of later observations that have found the same objects. */
-export const snapshotOf = memoize((facts: SnapshotFacts): Snapshot => {
-  const last = lastOfPods(facts.pods)
-  if (last.facts && last.snapshot && hasSameObjects(last.facts, facts)) return last.snapshot
-  return Object.assign(last, { facts, snapshot: new Snapshot(facts) }).snapshot
-})
+export const snapshotOf = memoizeEqual(
+  ({ pods }) => pods,
+  hasSameObjects,
+  (facts) => new Snapshot(facts),
+)
 
 /** Returns why the pod cannot run on the node, in the scheduler's words, or undefined if it can. */
 export type NodeCheck = (host: Host) => readonly string[] | undefined

@@ -11,7 +11,7 @@ import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { labelsMatch } from '../../../base/label-selector.ts'
-import { memoize, memoizePair } from '../../../base/memoize.ts'
+import { memoize, memoizeEqual, memoizePair } from '../../../base/memoize.ts'
 import { budgetsOf } from '../../drain/budgets.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
 import { controllerKey, ownerName, podsByController } from '../../drain/pod.ts'
@@ -71,8 +71,13 @@ function builtInWorkload(
   return { kind, object, uid: metadata.uid, name, wanted, revision, optsOut: optsOut(object), pods } as BuiltInWorkload
 }
 
+const hasSameWorkloads = (a: SchedulingFacts, b: SchedulingFacts): boolean =>
+  a.deployments === b.deployments && a.statefulSets === b.statefulSets && a.replicaSets === b.replicaSets
+
+const indexOf = memoizeEqual(({ pods }) => pods, hasSameWorkloads, indexWorkloads)
+
 /** Indexes the Deployments, StatefulSets and ReplicaSets both by `Kind namespace/name` and by UID. */
-const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSets = [] }: SchedulingFacts) => {
+function indexWorkloads({ pods, deployments = [], statefulSets = [], replicaSets = [] }: SchedulingFacts) {
   const owned = Map.groupBy(podsByController(pods).values(), ownerOfGroup)
   const index = new Map<string, Workload>()
   const add = (kind: BuiltInWorkload['kind'], object: BuiltInWorkload['object']): void => {
@@ -88,7 +93,7 @@ const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSet
   for (const object of statefulSets) if (groupKeyOf(object) === undefined) add('StatefulSet', object)
   for (const object of replicaSets) add('ReplicaSet', object)
   return index
-})
+}
 
 export const workloadRecords = memoize(
   (lock: OperationLock): ReadonlyMap<string, WorkloadRecord> => new Map(lock.workloads?.map((one) => [one.uid, one])),
