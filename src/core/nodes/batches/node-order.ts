@@ -2,7 +2,7 @@
 
 import { compareNaturally } from '../../../base/compare-naturally.ts'
 import { hasTargetFor } from '../availability/proof/targets.ts'
-import { trialScores } from '../availability/proof/untried.ts'
+import { trialScores } from '../availability/proof/trial-scores.ts'
 import type { ClusterNode } from '../model.ts'
 import { isResumed, isRetried } from '../state/command.ts'
 import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'

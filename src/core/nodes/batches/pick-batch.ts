@@ -20,7 +20,7 @@ import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
 import { notRestarted } from '../limits/not-restarted.ts'
 import { isDead } from '../limits/repair.ts'
-import { usableWorkers } from '../limits/set-aside.ts'
+import { troubledNodes, usableWorkers } from '../limits/set-aside.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { isDue, isOfEarlierPart } from '../state/command.ts'
@@ -113,7 +113,9 @@ export interface BatchSelection {
 export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | undefined {
   const [first] = queue
   if (first === undefined) return undefined
-  if (!first.candidates.every(isServing)) return pickFrom(facts, first, first.candidates)
+  const areAllServing = troubledNodes(facts).every(isServing)
+  const isInService = ({ candidates }: Stage): boolean => areAllServing || candidates.every(isServing)
+  if (!isInService(first)) return pickFrom(facts, first, first.candidates)
   const suspect = queue.find(
     ({ group, candidates }) =>
       candidates.some(isSuspect) && (!facts.profile.changesVersion || group.type === first.group.type),
@@ -124,7 +126,7 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
     facts.profile.changesVersion ? 0 : byLabel(facts, member, failoverCost(facts, member))
   const byCost = (a: ClusterNode, b: ClusterNode): number => cost(a) - cost(b)
   if (first.tier === undefined) return pickFrom(facts, first, first.candidates.toSorted(byCost))
-  const stages = queue.filter(({ tier, candidates }) => tier === first.tier && candidates.every(isServing))
+  const stages = queue.filter((stage) => stage.tier === first.tier && isInService(stage))
   for (;;) {
     const { stage = first, open } = leastBlocked(facts, stages, (one) => takesOnlyFirst(facts, one))
     if (!open.slice(0, 1).some((member) => discoverNoRoom(facts, member))) return pickFrom(facts, stage, open)

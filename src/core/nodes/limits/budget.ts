@@ -6,7 +6,7 @@ import type { ClusterNode } from '../model.ts'
 import { hasRestarted, neverWentDown } from '../state/node-progress.ts'
 import { hasNode, isServing, type RunFacts } from '../state/run-facts.ts'
 import { isJoining } from './joining.ts'
-import { isSetAside } from './set-aside.ts'
+import { isSetAside, troubledNodes } from './set-aside.ts'
 
 /** Resolves a number or a percentage of the group. It rounds down, but returns at least 1. */
 export const resolveAmount = (amount: number | string, of: number): number =>
@@ -43,7 +43,10 @@ export function groupBudget(group: NodeGroup | undefined, { asked, members, work
  * Ready condition is merely stale. An unreachable node that is to be removed anyway does not count, nor a joining one.
  */
 export const unavailableIn = (facts: RunFacts, group: string): ClusterNode[] =>
-  (facts.byGroup.get(group) ?? []).filter(
+  (facts.entries.size > 0
+    ? (facts.byGroup.get(group) ?? [])
+    : troubledNodes(facts).filter((one) => one.group === group)
+  ).filter(
     (member) =>
       (!isServing(member) && !isSetAside(facts, member) && !isJoining(facts, member)) || isComingBack(facts, member),
   )

@@ -10,7 +10,7 @@ import { someOf } from '../../../base/some-of.ts'
 import type { ClusterNode } from '../model.ts'
 import { isStaying } from '../state/node-progress.ts'
 import type { Problem } from '../state/problem.ts'
-import { isSchedulableWorker, type RunFacts } from '../state/run-facts.ts'
+import { isSchedulableWorker, isServing, type RunFacts } from '../state/run-facts.ts'
 import { isJoining } from './joining.ts'
 import { podsLeftOn, whyGivenUp } from './unreachable.ts'
 
@@ -76,14 +76,26 @@ const isAccepted = (facts: RunFacts, member: ClusterNode): boolean =>
 export const isSetAside = (facts: RunFacts, member: ClusterNode): boolean =>
   isAccepted(facts, member) || whyGivenUp(facts, member) !== undefined
 
+const isOut = ({ node }: ClusterNode): boolean => node !== undefined && (!node.ready || node.cordon !== 'none')
+
+const troubledNames = memoize((members: readonly ClusterNode[]): string[] =>
+  members.filter((member) => isOut(member) || !isServing(member)).map(({ name }) => name),
+)
+
+/**
+ * Returns a list that has every node that is down or cordoned. All batches of a plan share one search, because a plan only ever returns
+ * nodes to service. A search for each batch would make its cost grow with the square of the nodes.
+ */
+export const troubledNodes = ({ observed, byName }: RunFacts): ClusterNode[] =>
+  troubledNames(observed.members).flatMap((name) => byName.get(name) ?? [])
+
 /**
  * Returns the names of the accepted nodes that are down or cordoned. No operation can wait for a pod that needs one of
  * them. A node that is set aside and still takes pods is left out, because a pod that starts there has to be waited for.
  */
 export const writtenOffNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
-  const isOut = ({ node }: ClusterNode): boolean => node !== undefined && (!node.ready || node.cordon !== 'none')
-  const { members } = facts.observed
-  return new Set(members.filter((member) => isOut(member) && isAccepted(facts, member)).map(({ name }) => name))
+  const accepted = troubledNodes(facts).filter((member) => isOut(member) && isAccepted(facts, member))
+  return new Set(accepted.map(({ name }) => name))
 })
 
 /** Returns `facts.schedulableWorkers` without the workers that are not expected back. */

@@ -11,13 +11,11 @@ import { memoize, memoizePair } from '../../../../base/memoize.ts'
 import { needsNewPlace } from '../../../drain/filters.ts'
 import { toleratesCordon } from '../../../drain/pod.ts'
 import { servicesOf } from '../../../drain/services.ts'
-import type { SchedulingFacts } from '../../../placement/model.ts'
 import { successorFits } from '../../../placement/successor-fits.ts'
 import { isLeftUnproven } from '../../state/command.ts'
 import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { arrivedAt } from '../pod-health.ts'
 import {
-  allWorkloads,
   findWorkload,
   isLeaving,
   isLive,
@@ -80,7 +78,7 @@ export const hasPassedTrial = (facts: RunFacts, { pods }: Workload): boolean =>
   pods.some((pod) => isWitness(facts, pod) && arrivedAt(pod) <= momentOf(facts.lock.triedUntil, -1))
 
 /** For a workload that gets a trial, returns true if that is still due. A workload that fails by itself or has a new revision needs none. */
-function isTrialDue(facts: RunFacts, workload: Workload): boolean {
+export function isTrialDue(facts: RunFacts, workload: Workload): boolean {
   if (facts.assumedTried?.has(workload.uid)) return false
   if (workloadRecords(facts.lock).get(workload.uid)?.flapping || isRevised(facts, workload)) return false
   return !hasPassedTrial(facts, workload)
@@ -122,43 +120,6 @@ export const dueEarlyTrials = memoize((facts: RunFacts): TrimmedPod[] =>
 /** Returns true if every workload on trial has a Ready pod on a target, without which no soak runs. */
 export const areTrialsReady = (facts: RunFacts): boolean =>
   workloadsOnTrial(facts).every((workload) => witnessesOf(facts, workload).some((pod) => isReadyPod(facts, pod)))
-
-const workloadsWithTrial = memoize((_owner: SchedulingFacts | ReadonlySet<string>): { all?: Workload[] } => ({}))
-
-const nodesOfPods = memoize((pods: readonly TrimmedPod[]): string[] => [
-  ...new Set(pods.filter(isLive).map(nodeNameOf)),
-])
-
-/**
- * Returns a score for each node that runs untried workloads, which is higher the more of them it has. Of two nodes with
- * as many, the one whose workloads run on fewer nodes scores higher, because those would otherwise meet the change last.
- * A workload that failed on a node that has been repaired outweighs all others.
- */
-export const trialScores = memoize((facts: RunFacts): ReadonlyMap<string, number> => {
-  const { scheduling } = facts.observed
-  const scores = new Map<string, number>()
-  if (scheduling === undefined || !hasTrials(facts)) return scores
-  // A dry run asks again for each of its batches.
-  const cached = workloadsWithTrial(scheduling)
-  cached.all ??= allWorkloads(facts).filter((workload) => getsTrial(facts, workload))
-  const failed = new Set(
-    facts.lock.watched?.flatMap(({ failedControllers = [] }) =>
-      failedControllers.map((uid) => findWorkload(facts, uid)),
-    ),
-  )
-  // Within one dry run, a workload that has been tried stays so, and need not be looked at again.
-  const open = facts.assumedTried ? workloadsWithTrial(facts.assumedTried) : {}
-  open.all = (open.all ?? cached.all).filter((one) => isTrialDue(facts, one))
-  for (const workload of open.all) {
-    const nodes = nodesOfPods(workload.pods)
-    const weight = (failed.has(workload) ? MAX_PODS_OF_NODE : 1) + 1 / (nodes.length * MAX_PODS_OF_NODE)
-    for (const node of nodes) scores.set(node, (scores.get(node) ?? 0) + weight)
-  }
-  return scores
-})
-
-/** More than the pods that fit on a node, so that the fractions of a score add up to less than one workload. */
-const MAX_PODS_OF_NODE = 1_000
 
 /** The most targets, the latest ones, on which Kobe looks for room for a pod. The search runs in every reconcile until the pod has moved. */
 const MAX_CHECKED_NODES = 50
