@@ -32,6 +32,7 @@ import { askOnlyIf, requirePlaysFor } from './ask-nodes.ts'
 import type { Caller, Outcome, RunCluster } from './caller.ts'
 import { type Choice, chooseNodes } from './choose-nodes.ts'
 import { claim, requireAccepted } from './claim.ts'
+import { dryRunClient } from './dry-run-client.ts'
 import { endRun, endWithoutOperation } from './end-run.ts'
 import { findRun, requireWorkersToSkip } from './find-run.ts'
 import { followRun, type Run, troubleLog } from './follow-run.ts'
@@ -123,7 +124,7 @@ async function startRunner(
     ...cluster,
     hold: caller.hold,
     say: caller.say,
-    target: cluster.client,
+    target: request.isDryRun ? dryRunClient(cluster.client) : cluster.client,
     startHost: caller.virtual?.startHost ?? caller.startHost,
     leftOut: untouchableNodes(nodes, await caller.surroundings()),
     retried: request.retry,

@@ -9,7 +9,7 @@ const names = ({ items, description = '', maxItems = 1 }: typeof discardVolumes)
   optional(array(description, items, { minItems: 1, maxItems }))
 
 export const OverridesBody = object(
-  'Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.',
+  'Safety rules that this operation ignores. The caller needs the verb `set` beside that of the operation, and the audit log records the overrides.',
   {
     ...flags,
     allowLostResources: names(allowLostResources),
