@@ -75,7 +75,8 @@ spec:
                 # Kobe leaves out the node that it runs on, and hands it to the Job's next pod.
                 - { name: KOBE_HAND_OVER, value: "true" }
                 - { name: KOBE_NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
-              resources: { requests: { cpu: 100m, memory: 256Mi } }
+              # This is enough for 200 nodes with 30 pods each. Request 640Mi and 500m for 1,000 nodes, and 768Mi and a core for 2,000.
+              resources: { requests: { cpu: 100m, memory: 384Mi } }
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
               volumeMounts:
                 - { name: patch, mountPath: /patch }

@@ -2615,7 +2615,7 @@ export type OperationRequest = {
   idempotencyKey?: string
 }
 
-/** Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides. */
+/** Safety rules that this operation ignores. The caller needs the verb `set` beside that of the operation, and the audit log records the overrides. */
 export type Overrides = {
   /** Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed. */
   acceptDamage?: boolean
