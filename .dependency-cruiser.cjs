@@ -246,6 +246,8 @@ module.exports = {
       [
         `^src/(api|cli|client|wording|diagnostics|migrations|operator/(start|tls)|${CONTAINER_ENGINE})/`,
         `${EMBEDDED}(envtest|vkobe)/`,
+        // It only searches the PATH, and is in net/ because kube/ needs it too.
+        '^src/net/find-program\\.ts$',
         TOP,
       ],
     ),

@@ -62,7 +62,7 @@ export async function startPrivateHost(clock: Clock): Promise<{ readonly client:
  * Lends one private host to dry runs, one after the other, because starting it costs more than the plan of a small cluster. A dry run
  * stores nothing there but its ManagedCluster.
  */
-export function shareHost(): AsyncDisposable & { readonly start: typeof startPrivateHost } {
+export function shareHost(): { readonly start: typeof startPrivateHost; close(): Promise<void> } {
   let host: ReturnType<typeof startPrivateHost> | undefined
   return {
     async start(clock) {
@@ -75,7 +75,7 @@ export function shareHost(): AsyncDisposable & { readonly start: typeof startPri
         },
       }
     },
-    [Symbol.asyncDispose]: async () => await (await host)?.close(),
+    close: async () => await (await host)?.close(),
   }
 }
 

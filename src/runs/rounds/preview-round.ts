@@ -65,13 +65,17 @@ async function preview(
 
 export async function previewAll(session: RoundSession, judge: RoundJudge): Promise<ClusterPlan[]> {
   const plans: ClusterPlan[] = []
-  await using host = shareHost()
-  // One dry run at a time needs the memory of one.
-  for (const watch of session.watches)
-    plans.push({
-      ...(await preview(session, judge, watch, host)),
-      wave: session.asked.waves.findIndex(({ contexts }) => contexts.includes(watch.context)) + 1,
-    })
+  const host = shareHost()
+  try {
+    // One dry run at a time needs the memory of one.
+    for (const watch of session.watches)
+      plans.push({
+        ...(await preview(session, judge, watch, host)),
+        wave: session.asked.waves.findIndex(({ contexts }) => contexts.includes(watch.context)) + 1,
+      })
+  } finally {
+    await host.close()
+  }
   return plans
 }
 

@@ -203,9 +203,9 @@ export const SAFEGUARD_DEFECTS: readonly PlantedDefect[] = [
     ],
     [
       'nodes with untried workloads keep their place',
-      'batches/pick-batch',
-      'if (!scores?.size) return members',
-      'return members',
+      'batches/node-order',
+      'if (!scores?.size) return',
+      'return',
       "only one workload's pods crash under rotate",
     ],
   ]),

@@ -141,7 +141,7 @@ describe('the published upgrade examples', () => {
     expect(world.versions('ready')).toEqual(['v1', 'v1'])
     const stalled = world.status.conditions!.find(({ type }) => type === 'Stalled')
     expect(stalled).toMatchObject({ status: 'True', reason: 'FloorNeverSatisfied' })
-    expect(stalled!.message).toContain('floor (2)')
+    expect(stalled!.message).toContain('minReadyDuringUpgrade (2)')
     expect(world.status.conditions!.some(({ type }) => type === 'Reconciling')).toBe(false)
   })
 

@@ -37,9 +37,13 @@ async function provideProgram(program: string, build: Build, work: Work): Promis
   const cached = resolve(cache, 'kobe', 'kubernetes', releasePath(program, build))
   if (existsSync(cached)) return cached
   await mkdir(dirname(cached), { recursive: true })
-  await using partial = await mkdtempDisposable(`${cached}-`)
-  await downloadProgram(join(partial.path, program), build, work)
-  await moveIntoPlace(join(partial.path, program), cached)
+  const partial = await mkdtempDisposable(`${cached}-`)
+  try {
+    await downloadProgram(join(partial.path, program), build, work)
+    await moveIntoPlace(join(partial.path, program), cached)
+  } finally {
+    await partial.remove()
+  }
   return cached
 }
 
