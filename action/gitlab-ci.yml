@@ -1,5 +1,5 @@
 # A job that extends .kobe has a cluster in KUBECONFIG while its script runs. Its image needs git and Node.js 26.
-# KOBE_REPOSITORY is the Git URL of Kobe, and KOBE_REF a branch or tag. See docs/guides/ci-jobs.md for the other variables.
+# KOBE_REPOSITORY is the Git URL of Kobe, and KOBE_REF a branch or tag. See docs/reference/ci-integrations.md for the other variables.
 .kobe:
   id_tokens:
     KOBE_ID_TOKEN:

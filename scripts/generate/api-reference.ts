@@ -43,8 +43,8 @@ export const apiReference: Generator = {
     new Map([
       ['docs/reference/http-routes.md', routesPage(withInlineSchemas(await describeApi(KOBE_VERSION)) as Api)],
       withParts('docs/reference/http-api.md', { reasons: errorTable() }),
-      withParts('docs/guides/ci-jobs.md', { 'inputs and outputs': actionTables() }),
-      withParts('docs/guides/libraries.md', {
+      withParts('docs/reference/ci-integrations.md', { 'inputs and outputs': actionTables() }),
+      withParts('docs/reference/libraries.md', {
         ...examplePrograms('lease-cluster.mjs', 'control-plane.mjs'),
         leaseCluster: optionsTable({ 'client/request-lease': 'LeaseClusterOptions' }),
         startControlPlane: optionsTable({

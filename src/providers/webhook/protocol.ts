@@ -1,4 +1,4 @@
-/** Defines the requests and responses of the webhook protocol, which docs/guides/webhook-provider.md describes. */
+/** Defines the requests and responses of the webhook protocol, which docs/reference/webhook-protocol.md describes. */
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import {
   MACHINE_STATES,
