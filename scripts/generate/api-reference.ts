@@ -44,8 +44,8 @@ export const apiReference: Generator = {
       ['docs/reference/http-routes.md', routesPage(withInlineSchemas(await describeApi(KOBE_VERSION)) as Api)],
       withParts('docs/reference/http-api.md', { reasons: errorTable() }),
       withParts('docs/reference/ci-integrations.md', { 'inputs and outputs': actionTables() }),
+      withParts('docs/guides/libraries.md', examplePrograms('lease-cluster.mjs', 'control-plane.mjs')),
       withParts('docs/reference/libraries.md', {
-        ...examplePrograms('lease-cluster.mjs', 'control-plane.mjs'),
         leaseCluster: optionsTable({ 'client/request-lease': 'LeaseClusterOptions' }),
         startControlPlane: optionsTable({
           'embedded-kubernetes/control-plane/options': 'ControlPlaneOptions',

@@ -30,10 +30,11 @@ import { HookJobs } from './hook-jobs.ts'
 import { recordNodeEvents } from './node-events.ts'
 import { NodeLeases } from './node-leases.ts'
 import { NodeRefusals } from './node-refusals.ts'
-import { type OperationView, observeOperation, type RunMemory } from './observe.ts'
+import { observeOperation, type RunMemory } from './observe.ts'
 import { Placeholders } from './placeholders.ts'
 import { PodWatch } from './pod-watch.ts'
 import { createPreviews } from './preview.ts'
+import { ReconcilePace } from './reconcile-pace.ts'
 
 /** The delay between a node or pod event and the reconcile, so that a burst of events causes only one. */
 const DEBOUNCE_MS = 50
@@ -88,8 +89,10 @@ export function createOperationController(
       dropMemory(key)
       previews.forget(operation.metadata.uid)
     }
-    await rest(deps, view, signal)
-    return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, writeInMs, recordInMs) }
+    const pods = view.observed.scheduling?.pods.length ?? 0
+    await memory.pace.rest(pods, signal)
+    const pollInMs = memory.pace.pollInMs(pods, plan)
+    return { requeueAfterMs: earliest(nextInMs, pollInMs, view.link?.pollInMs, writeInMs, recordInMs) }
   }
 
   return createController(deps, {
@@ -110,23 +113,12 @@ export function createOperationController(
 const createMemory = (deps: ControllerDeps, refusals = new NodeRefusals(deps)): RunMemory => ({
   drains: new Drains(deps),
   hookJobs: new HookJobs(deps.clock),
+  pace: new ReconcilePace(deps.clock),
   placeholders: new Placeholders(deps.clock),
   pods: new PodWatch(deps.clock),
   leases: new NodeLeases(deps.clock),
   refusals,
 })
-
-/** The approximate number of pods that a reconcile processes in one millisecond. */
-const PODS_PER_MS = 300
-
-/**
- * Pauses after a reconcile of a large cluster, for about as long as the reconcile took. Some pod is always changing
- * there, so reconciles would otherwise run back to back and starve the lease controller.
- */
-async function rest({ clock }: ControllerDeps, { observed }: OperationView, signal: AbortSignal): Promise<void> {
-  const ms = (observed.scheduling?.pods.length ?? 0) / PODS_PER_MS
-  if (ms > DEBOUNCE_MS) await clock.after(ms, signal)
-}
 
 /**
  * Returns the parts of an operation's status whose changes are written without delay. They include the gaps (times when

@@ -32,6 +32,7 @@ import type { NodeRefusals } from './node-refusals.ts'
 import { observeUpgrade } from './observe-upgrade.ts'
 import { autoscalerEventOf, type Placeholders } from './placeholders.ts'
 import type { PodWatch } from './pod-watch.ts'
+import type { ReconcilePace } from './reconcile-pace.ts'
 import { tryRestarts } from './restart-deployment.ts'
 
 export interface OperationView extends ObservedCluster {
@@ -42,6 +43,7 @@ export interface OperationView extends ObservedCluster {
 export interface RunMemory {
   readonly drains: Drains
   readonly hookJobs: HookJobs
+  readonly pace: ReconcilePace
   readonly placeholders: Placeholders
   readonly pods: PodWatch
   readonly leases: NodeLeases
