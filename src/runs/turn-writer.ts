@@ -28,6 +28,8 @@ export class TurnWriter {
   readonly #starts = new Map<string, number>()
   readonly #written = new Map<string, LastTurn>()
   #current: ReadonlySet<string> = new Set()
+  /** What the last complete write was planned from. */
+  #settled: { readonly record: RunRecord; readonly nodes: readonly Node[] } | undefined
 
   constructor(store: TurnStore, clock: Clock) {
     this.#store = store
@@ -48,7 +50,9 @@ export class TurnWriter {
   /** @throws KubeError if a write fails, unless the cluster refuses it */
   async write(session: ClusterSession, operation: NodeOperation, isOver: boolean): Promise<void> {
     const { record } = this.#store
-    const observed = { nodes: session.nodes.list(), now: this.#clock.now() }
+    const nodes = session.nodes.snapshot()
+    if (!isOver && record === this.#settled?.record && nodes === this.#settled.nodes) return
+    const observed = { nodes, now: this.#clock.now() }
     const turns = {
       ...observed,
       starts: this.#starts,
@@ -65,6 +69,7 @@ export class TurnWriter {
       const message = `${name} is suspect, and should stay cordoned until it is repaired: ${turn.cause}`
       recordAtNode({ operation, session, isRun: true }, name, note(NodeReason.NodeSuspect, message, 'Warning'))
     }
+    this.#settled = { record, nodes }
   }
 }
 

@@ -99,17 +99,21 @@ const CLOSES_WINDOW: Readonly<Record<string, (facts: RunFacts) => boolean>> = {
 export const whyWindowIsClosed = (facts: RunFacts): string | undefined =>
   Object.entries(CLOSES_WINDOW).find(([, applies]) => applies(facts))?.[0]
 
+/** Returns those of `placeHolders` whose turn is not over. Finding them needs no look at the pods. */
+export const nodesInTurn = ({ batch, byName }: RunFacts): Batch['nodes'] =>
+  (batch?.nodes ?? []).filter((entry) => {
+    const node = byName.get(entry.name)?.node
+    return !isStaying(entry) || batch?.surge || (node !== undefined && isHeld(node))
+  })
+
 /**
  * Returns the nodes that have a place of `maxUnavailable` or `maxSurge`. A finished node keeps its place until its own
  * checks and hooks have passed, its replacement is there, and the pods that left it have Ready successors.
  */
 export const placeHolders = memoize((facts: RunFacts): ReadonlySet<string> => {
-  const { batch, lock, byName } = facts
+  const { batch, lock } = facts
   if (batch === undefined) return new Set()
-  const inProgress = batch.nodes.filter((entry) => {
-    const node = byName.get(entry.name)?.node
-    return !isStaying(entry) || batch.surge || (node !== undefined && isHeld(node))
-  })
+  const inProgress = nodesInTurn(facts)
   const unready = shortWorkloads(facts).flatMap((health) => health.unready.map(createdAt))
   // Creation times are in whole seconds, and a StatefulSet creates its pod just after the drain.
   const awaitingPods = (lock.finished ?? []).filter(({ startedAt, drainedAt }) =>

@@ -9,7 +9,7 @@ import { automaticProblem, damageProblem } from '../availability/records/damage.
 import { type BatchSelection, pickBatch, placesIn, queuedNodes, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import type { Stage } from '../batches/stages.ts'
-import { hasFinishedNode, needsBatches, placeHolders, whyWindowIsClosed } from '../batches/window.ts'
+import { hasFinishedNode, needsBatches, nodesInTurn, placeHolders, whyWindowIsClosed } from '../batches/window.ts'
 import type { ClusterNode } from '../model.ts'
 import { markOldNodes, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
@@ -57,7 +57,9 @@ const queueForFreePlaces = memoize((facts: RunFacts): Stage[] => {
   const queue = workOf(facts)
     .queue.map((stage) => ({ ...stage, candidates: stage.candidates.filter(({ name }) => !facts.entries.has(name)) }))
     .filter(({ candidates }) => candidates.length > 0)
-  return queue[0] === undefined || placeHolders(facts).size >= placesIn(facts, queue[0]) ? [] : queue
+  if (queue[0] === undefined) return []
+  const places = placesIn(facts, queue[0])
+  return nodesInTurn(facts).length >= places || placeHolders(facts).size >= places ? [] : queue
 })
 
 /** Returns why a free place stays empty, once the nodes in progress can do nothing more about that. */
