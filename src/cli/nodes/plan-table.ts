@@ -63,7 +63,7 @@ function summaryOf(
     ['Estimate', hasEstimate ? `${estimateOf(plan)} (${plan.estimateBasis})` : undefined],
     ['Blocked', someOf(blocked)],
     ['Left out', someOf(plan.leftOut.map(({ node }) => node))],
-    ['Warning', emptyDirWarning(plan)],
+    ['Warning', emptyDirWarning(nodesOf(plan))],
     ...noteFields('Warning', plan.notes.filter(isLoss), format),
     ['Refused', plan.refused && `${plan.refused.reason}: ${plan.refused.message}`],
   ]
@@ -90,10 +90,14 @@ function noteFields(label: string, notes: RolloutPlan['notes'], format: CommandC
 const nodesOf = ({ batches }: RolloutPlan): Batch['nodes'] => batches.flatMap(({ nodes }) => nodes)
 const blockedNodes = (plan: RolloutPlan): Batch['nodes'] =>
   nodesOf(plan).filter(({ findings }) => findings.some(({ blocks }) => blocks))
-const isAcceptedLoss = ({ kind, blocks }: Finding): boolean => kind === 'EmptyDir' && !blocks
 
-function emptyDirWarning(plan: RolloutPlan): string | undefined {
-  const pods = nodesOf(plan).flatMap(({ findings }) => findings.filter(isAcceptedLoss).flatMap((one) => one.pods))
+/** What the planner's findings and those of the HTTP API have in common. */
+type PodFinding = Pick<Finding, 'kind' | 'blocks'> & { readonly pods: readonly string[] }
+
+const isAcceptedLoss = ({ kind, blocks }: PodFinding): boolean => kind === 'EmptyDir' && !blocks
+
+export function emptyDirWarning(nodes: readonly { readonly findings: readonly PodFinding[] }[]): string | undefined {
+  const pods = nodes.flatMap(({ findings }) => findings.filter(isAcceptedLoss).flatMap((one) => one.pods))
   return pods.length === 0 ? undefined : `these pods will lose their emptyDir data: ${few(pods)}`
 }
 
@@ -231,7 +235,10 @@ function printObstacles(output: CommandContext['output'], plan: RolloutPlan): vo
     for (const text of texts.slice(0, SHOWN)) output.say(`  ${title}: `, text)
     if (texts.length > SHOWN) output.say(`  ${title}: `, `and ${texts.length - SHOWN} more, which --dry-run lists`)
   }
-  for (const text of [...plan.notes.filter(isToldInShort).map(({ message }) => message), emptyDirWarning(plan)])
+  for (const text of [
+    ...plan.notes.filter(isToldInShort).map(({ message }) => message),
+    emptyDirWarning(nodesOf(plan)),
+  ])
     if (text) output.say('  warning: ', text, 'busy')
 }
 

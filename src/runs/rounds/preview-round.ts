@@ -1,11 +1,14 @@
 /** Makes the plan of a round, from a dry run in each of its clusters. */
 
 import { accountOfLeftOut } from '../../api/node-outcomes.ts'
+import { someOf } from '../../base/some-of.ts'
+import { endingOf } from '../../core/maintain/end/ending.ts'
 import { type MaintainRequest, RunError } from '../../core/maintain/maintain-request.ts'
 import { lacksProof } from '../../core/maintain/rounds/plan-round.ts'
 import type { Round } from '../../core/maintain/rounds/round.ts'
 import { hasReached, isFinishedIn } from '../../core/maintain/rounds/round-mark.ts'
 import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
+import type { Outcome } from '../caller.ts'
 import { shareHost } from '../private-host.ts'
 import type { ClusterWatch } from './cluster-watch.ts'
 import type { ClusterPlan, RoundRequest } from './round-caller.ts'
@@ -47,7 +50,7 @@ async function preview(
   host: ReturnType<typeof shareHost>,
 ): Promise<Omit<ClusterPlan, 'wave'>> {
   const { context, reading, state } = watch
-  if (state.silence) return { context, isDue: true, note: `it does not answer: ${state.silence.message}` }
+  if (state.silence) return { context, isDue: true, silence: state.silence.message }
   if (isFinishedIn(reading?.mark, judge.round) && context !== asked.only)
     return { context, isDue: false, note: 'it is finished' }
   const request = dryRunOf(asked, judge, watch)
@@ -59,7 +62,7 @@ async function preview(
       plan = choice.plan
     },
   }))
-  if (typeof outcome === 'string') return { context, isDue: true, note: `it does not answer: ${outcome}` }
+  if (typeof outcome === 'string') return { context, isDue: true, silence: outcome }
   return clusterPlanOf(watch, request, plan, outcome.error)
 }
 
@@ -77,6 +80,18 @@ export async function previewAll(session: RoundSession, judge: RoundJudge): Prom
     await host.close()
   }
   return plans
+}
+
+/** A dry run that could not check every cluster fails, so that a pipeline does not take it for a pass. */
+export function endOfDryRun(plans: readonly ClusterPlan[]): Pick<Outcome, 'refusesPlan' | 'error' | 'exitCode'> {
+  const refusesPlan = plans.some(({ refusal }) => refusal)
+  const silent = plans.flatMap(({ context, silence }) => (silence === undefined ? [] : context))
+  if (refusesPlan || silent.length === 0) return { refusesPlan }
+  const error = new RunError('Lost', 'the plan is incomplete', {
+    why: `Kobe could not check ${someOf(silent)}, and later waves would wait for a cluster that does not answer`,
+    fix: 'check the connection, and try again; nothing was changed',
+  })
+  return { error, exitCode: endingOf({ error }).exitCode }
 }
 
 /** Marks the clusters without due nodes in which one node will get the command again, so that the plan does not hide that drain. */

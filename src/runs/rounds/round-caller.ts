@@ -43,6 +43,8 @@ export interface ClusterPlan {
   /** Set if no node is due, but one gets the command again for the sake of a later wave. */
   readonly repeats?: true
   readonly note?: string | undefined
+  /** Says why the cluster does not answer. */
+  readonly silence?: string
   readonly refusal?: RunError | undefined
 }
 

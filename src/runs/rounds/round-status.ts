@@ -127,6 +127,9 @@ function approvalIn(watch: ClusterWatch, wave: Wave, { round, decisions }: Round
   return approvalOf(decisions, round, watch) ? 'Given' : 'Missing'
 }
 
+const whyUnread = ({ state }: ClusterWatch, standings: NodeStandings | string): string =>
+  typeof standings === 'string' ? standings : (state.silence?.message ?? 'it has not answered yet')
+
 function rowOf(
   watch: ClusterWatch,
   standings: NodeStandings | string,
@@ -144,7 +147,7 @@ function rowOf(
       ...UNSEEN,
       context,
       state: watch.isLoggedOut ? 'Unauthorized' : 'Unreachable',
-      why: String(standings),
+      why: whyUnread(watch, standings),
       left: [],
     }
   const mark = hasReached(reading.mark, round) ? reading.mark : undefined

@@ -32,7 +32,7 @@ import { abortRound, closeRound } from './close-round.ts'
 import { ClusterProgress } from './cluster-progress.ts'
 import { endRound, type RoundStop } from './end-round.ts'
 import { openChanges } from './mark-store.ts'
-import { previewAll, withRepeats } from './preview-round.ts'
+import { endOfDryRun, previewAll, withRepeats } from './preview-round.ts'
 import type { ClusterPlan, RoundCaller, RoundOutcome, RoundRequest } from './round-caller.ts'
 import { RoundDriver } from './round-driver.ts'
 import { type Role, RoundJudge, wordingOf } from './round-judge.ts'
@@ -205,8 +205,7 @@ async function planAndDrive(session: RoundSession, judge: RoundJudge, time: Work
   judge.round = withRoundStart(judge.round, marksIn(session), keeps)
   await caller.showPlan(judge.round, withRepeats(session, judge.round, plans))
   if (expiry) caller.say('Info', `This start ends round ${former.number}, because ${expiry.advice.why}.`)
-  if (request.isDryRun)
-    return { round: judge.round.number, rows: [], refusesPlan: plans.some(({ refusal }) => refusal) }
+  if (request.isDryRun) return { round: judge.round.number, rows: [], ...endOfDryRun(plans) }
   if (!isOpen && !expiry && !plans.some(({ isDue }) => isDue) && request.mode === 'start') {
     judge.round = { ...former, number: former.number - 1 }
     return await endRound(session, judge, { ...time, isDone: true, isIdle: true })

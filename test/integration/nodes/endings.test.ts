@@ -287,6 +287,25 @@ describe('a round', () => {
       expect(ran.slice(0, 2).toSorted()).toEqual(['dev/worker-1', 'dev/worker-2'])
     }))
 
+  test('fails its dry run if a cluster does not answer, and still plans the others', () =>
+    atDesk(['dev', 'prod'], async (run, desk) => {
+      desk.silent.add('prod')
+      const { exitCode, error, stdout, sent } = await run(`${ROUND} --dry-run`)
+      expect([exitCode, error.why]).toEqual([6, expect.stringContaining('could not check prod')])
+      expect(stdout).toMatch(/"context": ?"dev".*worker-1.*"context": ?"prod".*"unreachable"/s)
+      expect(Object.values(sent).flat()).toEqual([])
+    }))
+
+  test('warns in its plan of the data that a cluster will lose', () =>
+    atDesk(['dev', 'prod'], async (run, desk) => {
+      const api = apiOf(desk)
+      for (const { metadata } of api.all(PODS))
+        await api.patch(PODS, metadata, { spec: { volumes: [{ name: 'cache', emptyDir: {} }] } })
+      const { stdout } = await run('kobe node maintain --file change.yaml --dry-run')
+      expect(stdout).toContain('[dev] these pods will lose their emptyDir data')
+      expect(stdout).not.toContain('[prod] these pods')
+    }))
+
   test('that is renamed names the unfinished one', () =>
     atDesk(['dev', 'prod'], async (run) => {
       await run(ROUND, { command: async () => 1 })

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { ZONE_LABEL } from '../../../src/api/node-facts.ts'
 import { MAX_NODES } from '../../../src/core/maintain/record/record.ts'
 import { inNights } from '../../support/harness/nights-world.ts'
 import { inFleet, runRound, waveOf } from '../../support/harness/virtual-round.ts'
@@ -27,11 +28,14 @@ test('a run of too many nodes is refused before it lists any pod', () =>
   inNights(async ({ world }) => {
     const [model] = world.api.all(NODES).filter(({ metadata }) => metadata.name === 'worker-1')
     for (let count = 4; count <= MAX_NODES; count++)
-      await world.api.client().create(NODES, { ...model!, metadata: { name: `extra-${count}` } })
+      await world.api
+        .client()
+        .create(NODES, { ...model!, metadata: { name: `extra-${count}`, labels: { [ZONE_LABEL]: 'west' } } })
     const said: string[] = []
     const { error } = await runVirtually({ ...world, ...SLOW }, { said, command: async () => 0 })
     expect(error).toMatchObject({ kind: 'Refused' })
     expect(JSON.stringify([error, error?.message])).toContain('one run takes at most 2000 nodes, and not 2001')
+    expect(error?.advice.why).toContain('--zone west (1997 nodes)')
     expect(said.join()).not.toContain('listing')
   }))
 

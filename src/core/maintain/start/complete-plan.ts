@@ -1,10 +1,12 @@
 /** Adds the refusals and notes that apply only to `kobe node maintain` and `kobe node retire` to the planner's rollout plan. */
 
 import type { Node } from '../../../api/builtin/node.ts'
-import { isControlNode } from '../../../api/node-facts.ts'
+import { isControlNode, zoneOf } from '../../../api/node-facts.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
 import { elapsed } from '../../../base/short-duration.ts'
+import { someOf } from '../../../base/some-of.ts'
 import type { RolloutPlan } from '../../nodes/state/cluster-insight.ts'
 import { lateRebootOf } from '../../nodes/state/command.ts'
 import { named } from '../../nodes/state/problem.ts'
@@ -47,9 +49,16 @@ function abandonedCommands({ plan, request, record, nodes, now }: Planned): stri
   })
 }
 
-function tooMany(count: number): RolloutPlan['refused'] {
-  const message = `one run takes at most ${MAX_NODES} nodes, and not ${count}: select fewer with --zone or --label`
-  return count > MAX_NODES ? { reason: NodeReason.SelectorRefused, message } : undefined
+const MAX_SHOWN_ZONES = 6
+
+function tooMany(chosen: readonly Node[]): RolloutPlan['refused'] {
+  if (chosen.length <= MAX_NODES) return undefined
+  const zones = [...Map.groupBy(chosen, zoneOf)].flatMap(([zone, { length }]) =>
+    zone === undefined || length > MAX_NODES ? [] : `--zone ${zone} (${plural(length, 'node')})`,
+  )
+  const ways = zones.length > 0 ? `--label, or with one of ${someOf(zones.sort(), MAX_SHOWN_ZONES)}` : '--label'
+  const message = `one run takes at most ${MAX_NODES} nodes, and not ${chosen.length}: select fewer with ${ways}`
+  return { reason: NodeReason.SelectorRefused, message }
 }
 
 /**
@@ -63,7 +72,7 @@ export function sizeRefusal({ request, record, nodes, now }: Omit<Planned, 'plan
   return tooMany(
     nodes.filter(
       (node) => isInSelection(record.selection, node) && !isSkipped(record, node.metadata.name) && isDue(node),
-    ).length,
+    ),
   )
 }
 
@@ -137,7 +146,10 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
       ? undefined
       : { reason: NodeReason.MaintenanceUnfinished, message: `${message}: ${fix}` }
   },
-  ({ plan }) => tooMany(plan.totalNodes),
+  function tooManyNodes({ plan, nodes }) {
+    const planned = new Set(plannedNodes(plan))
+    return tooMany(nodes.filter(({ metadata }) => planned.has(metadata.name)))
+  },
 ]
 
 /**

@@ -102,7 +102,7 @@ function listedBatches({ cluster, left }: Prediction): PredictedBatch[] {
 
 export function limitNotes(batches: readonly Pick<PredictedBatch, 'members' | 'isBeyondLimit'>[]): Note[] {
   const { length } = batches.flatMap(({ members, isBeyondLimit }) => (isBeyondLimit ? members : []))
-  const message = `room and gaps were not previewed for the last ${plural(length, 'node')}: \`kobe node check\` covers every worker`
+  const message = `the evictions of the last ${plural(length, 'node')} were not simulated, so more pods may lack room and more workloads may go down than this plan says: \`kobe node check\` covers every worker`
   return length === 0 ? [] : [note(NodeReason.NoData, message, 'Warning')]
 }
 

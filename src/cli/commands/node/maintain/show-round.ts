@@ -18,6 +18,7 @@ import type {
 } from '../../../../runs/rounds/round-caller.ts'
 import { remarksOf } from '../../../../runs/rounds/round-status.ts'
 import type { CommandContext } from '../../../define-command.ts'
+import { emptyDirWarning } from '../../../nodes/plan-table.ts'
 import type { TypedRequest } from './request.ts'
 import { isText } from './terminal.ts'
 
@@ -28,25 +29,30 @@ interface PlanOfRound {
 }
 
 function notesOf(plan: NonNullable<ClusterPlan['plan']>): string[] {
-  const { leftOut, gaps = [], notes } = plan
+  const { leftOut, notes } = plan
   const blocked = blockedNodes(plan)
   return [
     ...(blocked.length > 0 ? [`a drain may be blocked: ${someOf(blocked)}`] : []),
     ...describeCauses(leftOut.map(({ node, ...why }) => accountOfLeftOut({ name: node, ...why }))),
-    ...(gaps.length > 0 ? [`will be down for a while: ${someOf(gaps.map(({ workload }) => workload))}`] : []),
+    ...[emptyDirWarning(plan.batches.flatMap(({ nodes }) => nodes)) ?? []].flat(),
     ...notes.flatMap(({ level, message }) => (level === 'Warning' ? message : [])),
   ]
 }
 
-function clusterView({ context, wave, plan, isDue, repeats, note, refusal }: ClusterPlan, waves: readonly Wave[]) {
+function clusterView(
+  { context, wave, plan, isDue, repeats, note, silence, refusal }: ClusterPlan,
+  waves: readonly Wave[],
+) {
   const { bakeMs = 0, maxClusters, requireProof, needsApproval } = waves[wave - 1] ?? {}
   const repeat = repeats && 'no node is due, but one gets the command again, because a later wave needs a proof'
   return {
     ...{ context, wave, isDue, bakeTime: formatDuration(bakeMs), maxClusters, requireProof, needsApproval },
     nodes: plan && plannedNodes(plan),
+    unreachable: silence,
     refused: refusal && [refusal.message, refusal.advice.why ?? []].flat().join(': '),
     notes: [
       note,
+      silence && `it does not answer: ${silence}`,
       repeat,
       needsApproval && isDue ? 'its wave begins only with an approval' : undefined,
       ...(plan ? notesOf(plan) : []),
@@ -80,10 +86,10 @@ export async function showRoundPlan(
     if (request.scripts) output.say('Note: ', `${describeScripts(request.scripts)}.`)
     output.section(
       ['WAVE', 'CLUSTER', 'DUE', 'BAKE TIME', 'NODES'],
-      clusters.map(({ wave, context: name, nodes, bakeTime }) => [
+      clusters.map(({ wave, context: name, nodes, bakeTime, unreachable }) => [
         String(wave),
         name,
-        String(nodes?.length ?? '-'),
+        String(nodes?.length ?? (unreachable === undefined ? '-' : 'unknown')),
         bakeTime,
         someOf(nodes ?? [], format === 'wide' ? nodes?.length : undefined) || '-',
       ]),

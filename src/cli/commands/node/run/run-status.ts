@@ -5,6 +5,7 @@ import { hasReadyCondition } from '../../../../api/node-facts.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import { Label } from '../../../../api/v1alpha1/labels.ts'
 import { compareNaturally } from '../../../../base/compare-naturally.ts'
+import { plural } from '../../../../base/plural.ts'
 import { elapsed } from '../../../../base/short-duration.ts'
 import { idleFacts } from '../../../../controllers/cluster/members.ts'
 import { accountOf, describeAccount, doneNodes } from '../../../../core/maintain/end/account.ts'
@@ -24,7 +25,7 @@ import { isSuspectOfRun, leftCordonsOf } from '../../../../core/maintain/turns/n
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { ifKubeError } from '../../../../kube/errors.ts'
 import { clusterWords } from '../../../../runs/cordoned-nodes.ts'
-import { listNodes } from '../../../../runs/node-marks.ts'
+import { hasTraces, listNodes } from '../../../../runs/node-marks.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'
 import { describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { printOperation } from '../../../nodes/operation-table.ts'
@@ -33,7 +34,7 @@ import { printGaps } from '../../../terminal/live/gap-table.ts'
 import { plainMessage } from '../../../terminal/live/operation-view.ts'
 import { clusterOptionsOf } from '../kubeconfig-options.ts'
 import { viewOfRun } from '../maintain/show-progress.ts'
-import { describeSilence, inCluster, observeRun } from './steer-run.ts'
+import { describeSilence, inCluster, lineFor, observeRun } from './steer-run.ts'
 
 /** Returns a sentence that says whether the cluster has a run, and whether that is alive. */
 function describeLife({ life, record, writer }: RunState): string {
@@ -100,6 +101,19 @@ function printRun(context: CommandContext, run: RunView, now: number): void {
     ['NEEDS A LOOK', 'OUTCOME', 'WHY'],
     run.needALook.map(({ node, outcome, why }) => [node, outcome, why]),
   )
+}
+
+/** A process that was killed has left its taints and labels, which uncordoning the nodes by hand does not remove. */
+function printTraces(
+  { output }: CommandContext,
+  input: CommandInput,
+  { life, record }: RunState,
+  nodes: readonly Node[],
+): void {
+  const { length } = nodes.filter(hasTraces)
+  if (record === undefined || length === 0 || life.state === 'Alive' || life.state === 'Ended') return
+  const ways = `repeat its command line with --resume, or give it up with \`${lineFor(input, verbOf(record), '--abort')}\``
+  output.say('', `Its taints, labels or annotations stay on ${plural(length, 'node')} until you ${ways}.`, 'busy')
 }
 
 function printWaiting({ output }: CommandContext, run: RunView | undefined): void {
@@ -188,6 +202,7 @@ export const showRun = (context: CommandContext, input: CommandInput): Promise<u
         output.say('', describeLife(seen))
         for (const line of describeRequests(seen.requests)) output.say('', line, 'busy')
         if (run) printRun(context, run, now)
+        printTraces(context, input, seen, listed)
         printWaiting(context, waiting)
         printNodes(context, nodes, now)
         if (excluded.length > 0) output.say('', describeExcluded(excluded, input))

@@ -71,7 +71,7 @@ export const describeSilence = ({ holder, since, endsAt }: Extract<RunLife, { si
   `${holder} has not renewed the lock since ${formatTimestamp(since)}. It may be dead, or be cut off while its commands go on, so it counts as working until ${formatTimestamp(endsAt)}, unless --resume or --abort takes over`
 
 /** Returns a `kobe node` command line for the cluster that this one has named. */
-const lineFor = (input: CommandInput, verb: string, ...rest: string[]): string =>
+export const lineFor = (input: CommandInput, verb: string, ...rest: string[]): string =>
   ['kobe', 'node', verb, ...clusterOptionsOf(input), ...rest].map(asTyped).join(' ')
 
 async function newRequest({ signal }: CommandContext, cluster: UserCluster, reason?: string): Promise<Intervention> {
@@ -89,7 +89,10 @@ function unacknowledged({ life }: RunState, ...advice: string[]): UserError {
   if (life.state === 'Silent')
     return new UserError('the run does not answer, and has not acknowledged the request', {
       why: describeSilence(life),
-      fix: ['check that machine; the request stays stored, and the run obeys it if it returns', ...advice].join('. '),
+      fix: [
+        'check that machine; the request stays stored, and the run obeys it if it returns. If the process is dead, `kobe node status` says what it has left, and how to go on',
+        ...advice,
+      ].join('. '),
       exitCode: EXIT.timeout,
     })
   return new UserError('the run has not acknowledged the request in time', {
