@@ -32,6 +32,7 @@ const COPIED = [
   'src/base',
   'src/config.ts',
   'src/backends/embedded/container-engine',
+  'src/backends/vkobe/versions.ts',
   'src/net',
   'src/package-root.ts',
   'src/version.ts',
