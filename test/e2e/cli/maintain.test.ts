@@ -92,7 +92,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
       '--retry worker-2 or --assume-done worker-2',
     )
     const status = world.shell('kobe node status --context prod')
-    await expectEnd(status, 0, 'does not answer', 'it may still be running', 'Its taints, labels')
+    await expectEnd(status, 0, 'does not answer', 'it may still be running', 'taints, labels')
     await expectEnd(world.maintain('--resume --assume-done worker-3'), 2, 'worker-3 has no unfinished command')
     expect(await world.cordoned()).toEqual(['worker-2'])
     await expectFinished(world, world.maintain('--resume --assume-done worker-2 --retry worker-1'), [

@@ -113,7 +113,7 @@ function printTraces(
   const { length } = nodes.filter(hasTraces)
   if (record === undefined || length === 0 || life.state === 'Alive' || life.state === 'Ended') return
   const ways = `repeat its command line with --resume, or give it up with \`${lineFor(input, verbOf(record), '--abort')}\``
-  output.say('', `Its taints, labels or annotations stay on ${plural(length, 'node')} until you ${ways}.`, 'busy')
+  output.say('', `The run's taints, labels or annotations stay on ${plural(length, 'node')} until you ${ways}.`, 'busy')
 }
 
 function printWaiting({ output }: CommandContext, run: RunView | undefined): void {
