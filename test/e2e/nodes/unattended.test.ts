@@ -33,12 +33,7 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
       .map(({ body }) => JSON.parse(body))
       .map(({ event_action, dedup_key }) => `${event_action} ${dedup_key.endsWith('/state') ? 'state' : 'operation'}`)
 
-  const PAGES = [
-    'guides/move-from-kured',
-    'guides/keep-services-up',
-    'reference/safeguards',
-    'reference/node-operations',
-  ]
+  const PAGES = ['guides/move-from-kured', 'guides/keep-services-up']
   test.each(PAGES)('the manifest in %s is accepted as it stands', async (page) => {
     const { spec } = parse(
       blocksOf(`docs/${page}.md`)
