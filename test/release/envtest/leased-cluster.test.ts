@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { judgeCommand } from '../../../scripts/assets/judges.ts'
-import { blocksOf, commandsIn } from '../../support/harness/manual.ts'
+import { commandsIn, sectionOf } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { NODE, ok, ROOT } from '../../support/run.ts'
 
@@ -16,8 +16,7 @@ test.runIf(needs('controller-runtime'))('an envtest suite with USE_EXISTING_CLUS
   program('kobe', `exec "${NODE}" "${join(ROOT, 'bin', 'kobe.js')}" "$@"`)
   // Compiling the suite takes minutes, so `go test` stands for the binary that `go test -c` left beside the judge.
   program('go', `[ "$*" = "test ./..." ] && exec "${judgeCommand('controller-runtime')![0]}.test" -test.v`)
-  const commands = blocksOf('docs/guides/envtest.md')
-    .filter(({ heading }) => heading === 'How kobe envtest works')
+  const commands = sectionOf('docs/guides/envtest.md', 'Suites that need an existing cluster')
     .flatMap(commandsIn)
     .join('\n')
   const printed = await ok('sh', ['-ec', commands], {
