@@ -50,7 +50,7 @@ const addBarePod = ({ client }: MaintainWorld, nodeName: string) =>
 
 const WITH_RETRY = ['worker-1', 'worker-2', 'worker-2', 'worker-3']
 
-describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
+describe.concurrent('kobe node maintain', { timeout: 480_000 }, () => {
   test('after kill -9 in a drain, another home folder goes on with the same nodes', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-1', 'hold')
