@@ -33,7 +33,7 @@ describe.runIf(needs('kubectl'))('a leased cluster', () => {
       sidecar: () => patched({ op: 'add', path: '/spec/containers/-', value: { name: 'sidecar', image: 'proxy' } }),
     })
     kobe = createTestKobe()
-    await kobe.up()
+    await kobe.up(['--no-strict'])
     await kubectl(`${kobe.dir}/.kobe/host.kubeconfig`, ['apply', '-f', '-'], { env: kobe.env, input: example('yaml') })
     kubeconfig = await lease('lease', 'ci-small', '--name', 'first')
   })

@@ -121,7 +121,7 @@ describe.runIf(needs('kubectl', 'promtool'))('the installation', () => {
 
   test('without the Prometheus Operator has a valid configuration', async () => {
     copyFileSync(RULE_FILE, join(dir, 'alerts.yaml'))
-    writeFileSync(join(dir, 'ca.crt'), '')
+    for (const name of ['ca.crt', 'token']) writeFileSync(join(dir, name), '')
     const config = parse(PLAIN_CONFIG!)
     // Debian builds promtool without discovery through Kubernetes.
     config.scrape_configs[0].kubernetes_sd_configs = undefined
