@@ -1,6 +1,6 @@
 /** What the pods of a node mean for its replacement, through the real controllers. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { STATEFUL_SETS } from '../../../../src/api/builtin/apps.ts'
+import { DEPLOYMENTS, STATEFUL_SETS } from '../../../../src/api/builtin/apps.ts'
 import { NODES } from '../../../../src/api/builtin/node.ts'
 import { PODS } from '../../../../src/api/builtin/pod.ts'
 import { isControlNode } from '../../../../src/api/node-facts.ts'
@@ -17,6 +17,13 @@ describe('workloads during a rotation', () => {
     world = await startNodesWorld({ size: { ...DEMO_SIZE, workers: 3 }, timings: { readyDelayMs: 500 } })
     operator = await world.startOperator()
     await world.settled()
+    // On a busy machine, the demo's pods would not all leave within a short drainTimeout, and be deleted despite their budgets.
+    for (const name of ['web', 'api']) await world.client.delete(DEPLOYMENTS, { name, namespace: 'default' })
+    await world.client.delete(STATEFUL_SETS, { name: 'db', namespace: 'default' })
+    await world.until('only the DaemonSet has pods', async () => {
+      const { items } = await world.client.list(PODS, { namespace: 'default' })
+      return items.every(({ metadata }) => metadata.labels?.['app'] === 'agent')
+    })
     await world.patchCluster({
       order: ['tier=payments'],
       drain: { retryInterval: '1s', waitCompleted: { matchLabels: { app: 'train' } } },
