@@ -144,6 +144,7 @@ test('a cluster that does not answer holds no earlier wave, and pages', () =>
     fleet.silent.add('prod')
     const { error, ran, sent, rows } = await round()
     expect([error?.kind, ran.length, sent.at(-1), rows[1]?.state]).toEqual(['Lost', 2, 'pager trigger', 'Unreachable'])
+    expect(rows[1]?.why).toBe('connect ETIMEDOUT')
   }))
 
 test('a blocked node holds no later wave, but the round names it and does not succeed', () =>
