@@ -147,6 +147,7 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
       : { reason: NodeReason.MaintenanceUnfinished, message: `${message}: ${fix}` }
   },
   function tooManyNodes({ plan, nodes }) {
+    if (plan.totalNodes <= MAX_NODES) return undefined
     const planned = new Set(plannedNodes(plan))
     return tooMany(nodes.filter(({ metadata }) => planned.has(metadata.name)))
   },
