@@ -275,6 +275,13 @@ test('control nodes that lack a change are named by its run, and counted by its 
   expect(output.replace(/\s+/g, ' ')).toContain('an edit of ./patch.sh counts as a new command')
   expect(await expectEnd(world.maintain('--change CVE-1 --group workers'), 0)).not.toContain('control node')
   const status = 'kobe node status --context prod --change CVE-1 --fail-on-overdue'
-  await expectEnd(world.shell(status), 13, '2 of 3 nodes have CVE-1', 'lacks CVE-1: control-1', '--group control')
+  await expectEnd(
+    world.shell(status),
+    13,
+    '2 of 3 nodes have CVE-1',
+    'lacks CVE-1: control-1',
+    'kobe node maintain --context prod --change CVE-1',
+    '--group control',
+  )
   await expectEnd(world.shell(`${status} --group workers`), 0, '2 of 2 nodes have CVE-1')
 })

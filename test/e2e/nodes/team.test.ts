@@ -76,11 +76,11 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     await expectEnd(bob('unfreeze'), 0, 'Runs are not frozen')
 
     await run.runsFor('worker-2')
-    await expectEnd(bob('cancel'), 0, 'ends after the nodes in progress')
+    await expectEnd(bob('cancel'), 0, 'ends after the nodes in progress', 'kobe node status --context prod')
     world.release('worker-2')
     const output = await expectEnd(run, 130, `the run was cancelled by ${BOB}`, '2 of 4 nodes done')
     await expectEnd(bob('status'), 0, 'is not running', '2 of 4 nodes done')
-    await expectEnd(bob('cancel'), 4, 'no run is working')
+    await expectEnd(bob('cancel'), 4, 'no run is working', 'kobe node freeze --context prod')
     const stored = JSON.stringify(await world.client.get(CONFIG_MAPS, RUN_OBJECT))
 
     const receivers = '--notify webhook=env:HOOK --notify slack=env:BROKEN'
@@ -198,7 +198,7 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
     await run.runsFor('worker-1')
     link.hang(true)
     await run.says('the lock cannot be renewed')
-    await expectEnd(bob('cancel'), 5, 'does not answer', 'the request stays stored')
+    await expectEnd(bob('cancel'), 5, 'does not answer', 'the request stays stored', 'kobe node status --context prod')
     world.release('worker-1')
     link.hang(false)
     link.cutAll()

@@ -13,7 +13,7 @@ import { type CommandContext, type CommandInput, durationOption } from '../../..
 import { describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
 import { scopeOf } from '../../../nodes/rollout-options.ts'
 import { EXIT, UserError, usageError } from '../../../user-error.ts'
-import { inCluster } from './steer-run.ts'
+import { inCluster, lineFor } from './steer-run.ts'
 
 /** Throws if a selector matches nothing, because an alert on overdue nodes would then never fire. */
 function requireSelected(selection: RunRecord['selection'], all: readonly Node[]): void {
@@ -68,7 +68,7 @@ export const showChange = (context: CommandContext, input: CommandInput, change:
     const hasControlNode = nodes.some(({ isControlNode, state }) => isControlNode && state === 'Overdue')
     if (input.options.failOnOverdue && overdue.length > 0)
       throw new UserError(`${plural(overdue.length, 'node lacks', 'nodes lack')} ${change}: ${someOf(overdue)}`, {
-        fix: `run \`kobe node maintain --change ${change}\` with your command; ${hasControlNode ? CHOOSE_GROUP : 'its plan says if a node is blocked'}`,
+        fix: `run \`${lineFor(input, 'maintain', '--change', change)}\` with your command; ${hasControlNode ? CHOOSE_GROUP : 'its plan says if a node is blocked'}`,
         exitCode: EXIT.faulty,
       })
   })

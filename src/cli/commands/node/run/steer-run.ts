@@ -85,12 +85,12 @@ const ACKNOWLEDGEMENT_MS = 30_000
 const isAcknowledged = ({ record }: RunState, { id }: Intervention): boolean =>
   record?.acknowledged?.includes(id) === true
 
-function unacknowledged({ life }: RunState, ...advice: string[]): UserError {
+function unacknowledged(input: CommandInput, { life }: RunState, ...advice: string[]): UserError {
   if (life.state === 'Silent')
     return new UserError('the run does not answer, and has not acknowledged the request', {
       why: describeSilence(life),
       fix: [
-        'check that machine; the request stays stored, and the run obeys it if it returns. If the process is dead, `kobe node status` says what it has left, and how to go on',
+        `check that machine; the request stays stored, and the run obeys it if it returns. If the process is dead, \`${lineFor(input, 'status')}\` says what it has left, and how to go on`,
         ...advice,
       ].join('. '),
       exitCode: EXIT.timeout,
@@ -117,7 +117,7 @@ export const freezeRun = (
     const deadline = cluster.clock.monotonic() + ACKNOWLEDGEMENT_MS
     let seen = await observeRun(context, cluster)
     while (!isAcknowledged(seen, freeze) && workerOf(seen.life) !== undefined) {
-      if (cluster.clock.monotonic() >= deadline) throw unacknowledged(seen)
+      if (cluster.clock.monotonic() >= deadline) throw unacknowledged(input, seen)
       seen = await observeRun(context, cluster, seen)
     }
     const run = isAcknowledged(seen, freeze) ? seen.record?.id : undefined
@@ -168,6 +168,7 @@ const nextNight = (input: CommandInput, ...states: RunState[]): string[] =>
     : []
 
 interface Cancelling {
+  readonly input: CommandInput
   readonly cancel: Intervention & { readonly holder: string }
   /** How long to wait for the end of the process once it has acknowledged the request, or undefined for no wait. */
   readonly waitMs: number | undefined
@@ -192,10 +193,10 @@ function requireCleanEnd({ cancel, advice }: Cancelling, last: RunState, next: R
     })
 }
 
-const notEnded = ({ life }: RunState, ...advice: string[]): UserError =>
+const notEnded = (input: CommandInput, { life }: RunState, ...advice: string[]): UserError =>
   new UserError('the run is cancelled, but has not ended within --timeout', {
     why: life.state === 'Silent' ? `it does not answer: ${describeSilence(life)}` : undefined,
-    fix: ['see its nodes in progress with `kobe node status`', ...advice].join('. '),
+    fix: [`see its nodes in progress with \`${lineFor(input, 'status')}\``, ...advice].join('. '),
     exitCode: EXIT.timeout,
   })
 
@@ -206,7 +207,7 @@ async function followCancel(
   cancelling: Cancelling,
   first: RunState,
 ): Promise<RunState> {
-  const { cancel, waitMs, advice } = cancelling
+  const { input, cancel, waitMs, advice } = cancelling
   const { clock } = cluster
   let last = first
   async function look(): Promise<void> {
@@ -219,7 +220,7 @@ async function followCancel(
   async function watch(ms: number, late: typeof notEnded, isEnough: () => boolean): Promise<void> {
     const deadline = clock.monotonic() + ms
     while (workerOf(last.life) === cancel.holder && !isEnough()) {
-      if (clock.monotonic() >= deadline) throw late(last, ...advice(last))
+      if (clock.monotonic() >= deadline) throw late(input, last, ...advice(last))
       await look()
     }
   }
@@ -244,7 +245,7 @@ export const cancelRun = (context: CommandContext, input: CommandInput): Promise
     const holder = workerOf(first.life)
     if (holder === undefined)
       throw new UserError(`no run is working in ${cluster.context}`, {
-        fix: 'to give up an unfinished run, use --abort; to keep runs from starting, use `kobe node freeze`',
+        fix: `to give up an unfinished run, use --abort; to keep runs from starting, use \`${lineFor(input, 'freeze')}\``,
         exitCode: EXIT.notFound,
       })
     const cancel = { ...(await newRequest(context, cluster)), holder }
@@ -252,12 +253,12 @@ export const cancelRun = (context: CommandContext, input: CommandInput): Promise
       present === holder ? { holder, requests: { ...requests, cancel } } : undefined,
     )
     if (first.life.state === 'Silent') output.note('kobe: the run does not answer; waiting for it to return')
-    const last = await followCancel(context, cluster, { cancel, waitMs, advice }, first)
+    const last = await followCancel(context, cluster, { input, cancel, waitMs, advice }, first)
     const run = (last.record ?? first.record)?.id
     const ended = workerOf(last.life) !== holder
     await output.result({ context: cluster.context, run, ended, scheduled: advice(last).length > 0 }, () => {
       const end = ended ? 'has ended' : 'ends after the nodes in progress'
-      output.line(`${run ?? 'The run'} ${end}; \`kobe node status\` says what is left.`)
+      output.line(`${run ?? 'The run'} ${end}; \`${lineFor(input, 'status')}\` says what is left.`)
       for (const sentence of advice(last)) output.line(`${sentence}.`)
     })
   })
