@@ -45,6 +45,9 @@ describe.runIf(needs('kubectl', 'cluster'))('a bad patch on real workers', () =>
 
     for (const { name, requests, failures } of seen) say(`${name}: ${failures.length} of ${requests} requests failed`)
     expect(seen.filter(({ requests, failures }) => requests === 0 || failures.length > 0)).toEqual([])
-    expect([user.ran(), await leftoversIn(bare.client)]).toEqual([['node2', ...FIRST_WORKERS], []])
+    // The order after the retry depends on where the scheduler has put the workloads that Kobe has yet to try.
+    const [first, retried, ...others] = user.ran()
+    expect([first, retried, others.toSorted()]).toEqual(['node2', 'node2', ['node3', 'node4']])
+    expect(await leftoversIn(bare.client)).toEqual([])
   })
 })
