@@ -65,6 +65,14 @@ describe.runIf(needs('kubectl', 'controller-runtime', 'fabric8', 'python'))('a l
 
   test('helm installs, tests, upgrades, rolls back and uninstalls a chart with CRDs, hooks and a StatefulSet', async () => {
     expect(await ok(HELM, ['version', '--short'])).toMatch(/^v4\./)
+    // The default pool is strict, so the chart's claims wait for their StorageClass, as on a real cluster.
+    const fast = {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'fast' },
+      provisioner: 'example.com/fast',
+    }
+    await ok(KUBECTL, ['create', '-f', '-'], { ...options(), input: JSON.stringify(fast) })
     await helm('install', 'shop', CHART, '--wait')
     expect(await shopPods()).toBe('shop:1 shop:1')
     expect(await kubectl('get', 'pvc', '-o', 'jsonpath={.items[*].status.phase}')).toBe('Bound Bound Bound')
