@@ -101,24 +101,31 @@ describe('a reservation and a drift recycle that overlap', () => {
     probes.set = (key, probe) => (key === uid ? probes : set(key, probe))
   }
 
+  /** Holds back the chosen writes. They are released at the end too, or a failed test would hang while its operator stops. */
+  function hold(world: OperatorWorld, isChosen: (write: Write) => boolean) {
+    const { promise, resolve: release } = Promise.withResolvers<void>()
+    let isSent = false
+    world.operator().client.beforeWrite = async (write) => {
+      if (!isChosen(write)) return
+      isSent = true
+      await promise
+    }
+    const lastWrites = () => JSON.stringify(world.operator().client.writes.slice(-5))
+    const sent = () => expect.poll(() => isSent || lastWrites(), { timeout: 20_000 }).toBe(true)
+    return { sent, release, [Symbol.dispose]: release }
+  }
+
   it('do not recycle a member while the reservation of another is on its way', async () => {
     await using world = await createOperatorWorld(host, { stepped: true })
     await oneAboveTheFloor(world)
-    const { client } = world.operator()
-    const reservation = Promise.withResolvers<void>()
-    const sent = Promise.withResolvers<void>()
-    client.beforeWrite = async (write) => {
-      if (write.kind !== 'ClusterInstance' || isWriteTo('pool-a-1', write)) return
-      sent.resolve()
-      await reservation.promise
-    }
+    using reservation = hold(world, (write) => write.kind === 'ClusterInstance' && !isWriteTo('pool-a-1', write))
     const lease = await world.makeLease('a')
-    await sent.promise
+    await reservation.sent()
     await world.patchPool('a', NEW)
     await world.until('the drift is seen', () => world.pool('a')?.status?.drifted === 3)
     await world.quiet()
     const oldest = await host.client.get(CLUSTER_INSTANCES, { name: 'pool-a-1', namespace: world.namespace })
-    reservation.resolve()
+    reservation.release()
     expect(oldest.status?.phase).toBe('Ready')
     await world.untilBound(lease.metadata.name!)
     expect(world.history.violations).toEqual([])
@@ -127,21 +134,14 @@ describe('a reservation and a drift recycle that overlap', () => {
   it('do not reserve a member while the recycle of another is on its way', async () => {
     await using world = await createOperatorWorld(host, { stepped: true })
     await oneAboveTheFloor(world)
-    const { client } = world.operator()
-    const recycle = Promise.withResolvers<void>()
-    const sent = Promise.withResolvers<void>()
-    client.beforeWrite = async (write) => {
-      if (!isWriteTo('pool-a-1', write)) return
-      sent.resolve()
-      await recycle.promise
-    }
+    using recycle = hold(world, (write) => isWriteTo('pool-a-1', write))
     await world.patchPool('a', NEW)
-    await sent.promise
+    await recycle.sent()
     const lease = await world.makeLease('a')
     const { departures } = world.operator().deps
     await expect.poll(() => world.members('a').some((one) => departures.isReserving(one))).toBe(true)
     await world.quiet()
-    recycle.resolve()
+    recycle.release()
     await world.untilBound(lease.metadata.name!)
     expect(world.history.violations).toEqual([])
   })
