@@ -116,7 +116,7 @@ export function parseLogLevel(text: string, source: string): LogLevel {
   throw new ConfigError(`${source}=${text} is not a log level; use one of ${LOG_LEVELS.join(', ')}`)
 }
 
-/** Parses the TCP port that a flag gives. Port 0 lets the system choose a free one. */
+/** Parses the TCP port that a flag gives. Port 0 selects a free one. */
 export function parsePort(text: string, source: string): number {
   const port = Number(text)
   if (/^\d+$/.test(text) && port <= 65_535) return port

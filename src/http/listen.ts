@@ -10,6 +10,7 @@ import type { AddressInfo } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { toError } from '../base/error-message.ts'
 import { readThroughStream } from '../base/read-through-stream.ts'
+import { type ListenAddress, listen } from '../net/listen.ts'
 import { nodeHttp } from '../net/node-http.ts'
 import { trackSockets } from '../net/track-sockets.ts'
 import type { ConnectProxy } from './connect/proxy.ts'
@@ -21,17 +22,6 @@ export interface ServedApp {
   readonly connectProxy: Omit<ConnectProxy, 'close'>
   ready(): PromiseLike<unknown>
   close(): PromiseLike<unknown>
-}
-
-interface HttpsListener extends ServingTls {
-  readonly host: string
-  /** Port 0 selects any free port. */
-  readonly port: number
-}
-
-interface HttpListener {
-  readonly host: string
-  readonly port: number
 }
 
 export interface RunningHttp {
@@ -78,8 +68,8 @@ const GRACE_MS = 5_000
 export async function startHttp(
   app: ServedApp,
   listeners: {
-    readonly https: HttpsListener
-    readonly http?: HttpListener
+    readonly https: ListenAddress & ServingTls
+    readonly http?: ListenAddress
     /** The time within which a client must send all headers of a request. Default 10 s. */
     readonly headersTimeoutMs?: number
   },
@@ -93,7 +83,7 @@ export async function startHttp(
   const servers = new Map<Server, () => void>([[secure, trackSockets(secure)]])
   secure.headersTimeout = headersTimeoutMs
   try {
-    await listen(secure, https)
+    await serve(secure, https)
     const running = {
       httpsUrl: urlOf('https', secure),
       setTls,
@@ -103,7 +93,7 @@ export async function startHttp(
     const plain = nodeHttp.createServer(LIMITS, app.routing)
     plain.headersTimeout = headersTimeoutMs
     servers.set(plain, trackSockets(plain))
-    await listen(plain, http)
+    await serve(plain, http)
     return { ...running, httpUrl: urlOf('http', plain) }
   } catch (error) {
     await closeAll(app, servers)
@@ -171,18 +161,12 @@ function releaseConnectionsOnStop(server: Server): void {
   })
 }
 
-function listen(server: Server, { host, port }: HttpListener): Promise<void> {
+function serve(server: Server, address: ListenAddress): Promise<void> {
   answerClientErrors(server)
   server.keepAliveTimeout = KEEP_ALIVE_MS
   // Node's request timeout is off, because uploads through `/connect` may take any time. Kobe's own routes have `bodyTimeoutMs` instead.
   server.requestTimeout = 0
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen({ host, port }, () => {
-      server.off('error', reject)
-      resolve()
-    })
-  })
+  return listen(server, address)
 }
 
 /**

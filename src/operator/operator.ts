@@ -26,6 +26,7 @@ import { createEventRecorder } from '../kube/events/event-recorder.ts'
 import { installCustomResources } from '../kube/install-custom-resources.ts'
 import type { Log } from '../kube/log.ts'
 import { secretText } from '../kube/secret-data.ts'
+import type { ListenAddress } from '../net/listen.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createCaches, startCaches, unsyncedCaches } from './caches.ts'
 import { tryKubeconfig } from './connect-cluster.ts'
@@ -49,7 +50,7 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions, Pick<H
   readonly identity: string
   /** The first backend is the default for pools. */
   readonly backends: readonly Backend[]
-  readonly listen: { readonly host: string; readonly httpsPort: number; readonly httpPort: number }
+  readonly listen: Omit<ListenAddress, 'port'> & { readonly httpsPort: number; readonly httpPort: number }
   readonly tls: ServingTls
   /** The base URL that Kobe writes into kubeconfigs. Default: the URL of the HTTPS listener. */
   readonly publicUrl?: string
@@ -285,9 +286,9 @@ async function serve(
     }),
   )
   const running = await startHttp(app, {
-    https: { host: listen.host, port: listen.httpsPort, ...tls },
+    https: { host: listen.host, port: listen.httpsPort, keepsPort: listen.keepsPort, ...tls },
     // Plain HTTP carries bearer tokens unencrypted, so it listens only on loopback, whatever `listen.host` says.
-    http: { host: '127.0.0.1', port: listen.httpPort },
+    http: { host: '127.0.0.1', port: listen.httpPort, keepsPort: listen.keepsPort },
   })
   publicUrl ??= running.httpsUrl
   plainPort = Number(URL.parse(running.httpUrl ?? '')?.port)

@@ -30,7 +30,7 @@ import { memberFile, type Storage } from './records/member-record.ts'
 export interface StartHostOptions {
   /** The host's folder for keys, data and log. */
   readonly stateDir: string
-  /** The port to listen on. With the default of 0, the system picks a port, and the host keeps it across restarts. */
+  /** The port to listen on. The default, 0, selects a free port, which the host keeps across restarts. */
   readonly port?: number
   readonly storage: Storage
   /** The version that `/version` reports, such as `v1.36.3`. */

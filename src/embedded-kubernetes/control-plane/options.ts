@@ -8,7 +8,7 @@ export type { DamagedObject } from './store/persistence.ts'
 export interface ControlPlaneOptions {
   /** The address to listen on. The default is `127.0.0.1`. */
   readonly host?: string
-  /** The port to listen on. With the default, 0, the system picks a free port, which `ControlPlane.port` reports. */
+  /** The port to listen on. The default, 0, selects a free port, which `ControlPlane.port` reports. */
   readonly port?: number
   /**
    * The Kubernetes version that `/version` reports, such as `v1.36.3`. The default is the version that the built-in

@@ -13,7 +13,8 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   const served = await serve(options)
   const { lostWrites } = served.store()
   if (lostWrites !== undefined) reportLostWrites(lostWrites, options)
-  const address = { host, port, cert: tls.cert, key: tls.key, clientCa, onError }
+  const keepsPort = options.storage?.type === 'sqlite'
+  const address = { host, port, keepsPort, cert: tls.cert, key: tls.key, clientCa, onError }
   const server = await listenHttps(address, served.dispatch).catch((error: unknown) => {
     served.store().close()
     throw error

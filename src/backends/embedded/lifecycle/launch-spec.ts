@@ -16,7 +16,7 @@ export interface LaunchSpec {
   readonly version?: string
   /** The address to listen on. The default is `127.0.0.1`. */
   readonly host?: string
-  /** The port to listen on. With the default of 0, the system picks a port, and the member keeps it across restarts. */
+  /** The port to listen on. The default, 0, selects a free port, which the member keeps across restarts. */
   readonly port?: number
   readonly tokens?: readonly TokenRecord[]
   /** The number of simulated nodes. With 0, the member simulates no workloads. */

@@ -186,7 +186,7 @@ async function startParts(
       // This identity for leader election is the same on every start, so that a restarted Kobe becomes leader
       // immediately. The lock on the state directory ensures that only one process uses it.
       identity: `kobe-up-${host.url}`,
-      listen: { host: options.listen, ...ports },
+      listen: { host: options.listen, ...ports, keepsPort: true },
       tls: tls.initial,
       installCrds: true,
       signal: context.signal,

@@ -6,6 +6,7 @@ import { createServer, type Server } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { readThroughStream } from '../../../base/read-through-stream.ts'
+import { type ListenAddress, listen } from '../../../net/listen.ts'
 import { serverCurves } from '../../../net/loopback-curves.ts'
 import { nodeHttp } from '../../../net/node-http.ts'
 import { trackSockets } from '../../../net/track-sockets.ts'
@@ -13,9 +14,7 @@ import { answerClientErrors, MAX_HEAD_BYTES } from './client-error.ts'
 import type { Dispatch } from './dispatch.ts'
 import { isTunnelRequest, isWebSocketRequest } from './websocket.ts'
 
-interface HttpsOptions {
-  readonly host: string
-  readonly port: number
+interface HttpsOptions extends ListenAddress {
   readonly cert: string
   readonly key: string
   readonly clientCa: string
@@ -104,16 +103,6 @@ function responseToUpgrade(request: IncomingMessage): ServerResponse {
   response.assignSocket(socket)
   socket.on('drain', () => response.emit('drain'))
   return response.on('finish', () => socket.destroySoon())
-}
-
-function listen(server: Server, { host, port }: HttpsOptions): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(port, host, () => {
-      server.off('error', reject)
-      resolve()
-    })
-  })
 }
 
 /** Lets requests in flight finish, and closes the connections that take too long. */

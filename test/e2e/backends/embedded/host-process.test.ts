@@ -122,6 +122,10 @@ test('a stopped host takes the version and the tokens asked for now', async () =
   expect(body).toMatchObject({ gitVersion: 'v1.35.1' })
 })
 
+test('the port that it keeps is not one that the system gives to other programs', async () => {
+  expect((await start()).url).toMatch(/:2\d{4}$/)
+})
+
 test('a taken port is refused at once, with what to do', async () => {
   const other = createServer().listen(0, '127.0.0.1')
   await once(other, 'listening')
