@@ -101,7 +101,7 @@ describe('a reservation and a drift recycle that overlap', () => {
     probes.set = (key, probe) => (key === uid ? probes : set(key, probe))
   }
 
-  /** Holds back the chosen writes. They are released at the end too, or a failed test would hang while its operator stops. */
+  /** Holds back the chosen writes. */
   function hold(world: OperatorWorld, isChosen: (write: Write) => boolean) {
     const { promise, resolve: release } = Promise.withResolvers<void>()
     let isSent = false
@@ -112,13 +112,13 @@ describe('a reservation and a drift recycle that overlap', () => {
     }
     const lastWrites = () => JSON.stringify(world.operator().client.writes.slice(-5))
     const sent = () => expect.poll(() => isSent || lastWrites(), { timeout: 20_000 }).toBe(true)
-    return { sent, release, [Symbol.dispose]: release }
+    return { sent, release }
   }
 
   it('do not recycle a member while the reservation of another is on its way', async () => {
     await using world = await createOperatorWorld(host, { stepped: true })
     await oneAboveTheFloor(world)
-    using reservation = hold(world, (write) => write.kind === 'ClusterInstance' && !isWriteTo('pool-a-1', write))
+    const reservation = hold(world, (write) => write.kind === 'ClusterInstance' && !isWriteTo('pool-a-1', write))
     const lease = await world.makeLease('a')
     await reservation.sent()
     await world.patchPool('a', NEW)
@@ -134,7 +134,7 @@ describe('a reservation and a drift recycle that overlap', () => {
   it('do not reserve a member while the recycle of another is on its way', async () => {
     await using world = await createOperatorWorld(host, { stepped: true })
     await oneAboveTheFloor(world)
-    using recycle = hold(world, (write) => isWriteTo('pool-a-1', write))
+    const recycle = hold(world, (write) => isWriteTo('pool-a-1', write))
     await world.patchPool('a', NEW)
     await recycle.sent()
     const lease = await world.makeLease('a')

@@ -26,7 +26,7 @@ export interface FaultyClient extends KubeClient {
   readonly reads: readonly string[]
   /** Returns the number of requests that await a response, excluding watches. */
   inFlight(): number
-  /** Every request fails from now on. */
+  /** Every request fails from now on, including the writes that `beforeWrite` holds back. */
   die(): void
   /** Holds back watch events of this kind, so that caches become stale. The returned function releases them. */
   holdWatch(kind: string): () => void
@@ -46,12 +46,14 @@ export function createFaultyClient(inner: KubeClient, { fault, onDeath }: Faulty
   const writes: Write[] = []
   const reads: string[] = []
   const gates = new Map<string, PromiseWithResolvers<void>>()
+  const death = Promise.withResolvers<void>()
   let dead = false
   let open = 0
 
   const die = (): void => {
     if (dead) return
     dead = true
+    death.resolve()
     onDeath?.()
   }
   const alive = (): void => {
@@ -77,7 +79,7 @@ export function createFaultyClient(inner: KubeClient, { fault, onDeath }: Faulty
     alive()
     writes.push(entry)
     const number = writes.length
-    await client.beforeWrite(entry)
+    await Promise.race([client.beforeWrite(entry), death.promise])
     const hit = fault?.write === number ? fault.kind : undefined
     if (hit === 'before') die()
     try {
