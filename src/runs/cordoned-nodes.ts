@@ -1,11 +1,10 @@
 /** Says which nodes a run leaves cordoned, and why. */
 
 import type { Node } from '../api/builtin/node.ts'
-import { asTyped } from '../base/shell-quoted.ts'
 import { idleFacts } from '../controllers/cluster/members.ts'
 import { describeUnfinished, isLeftCordoned } from '../core/maintain/end/account.ts'
 import { staysCordoned } from '../core/maintain/end/plan-run-end.ts'
-import type { MaintainRequest } from '../core/maintain/maintain-request.ts'
+import { clusterWords, type MaintainRequest } from '../core/maintain/maintain-request.ts'
 import { lastTurnOf } from '../core/maintain/receipts/last-turn.ts'
 import { changeOf, isFinished, isSameChange, type RunRecord } from '../core/maintain/record/record.ts'
 import { isRetired } from '../core/maintain/retire/retired-nodes.ts'
@@ -18,10 +17,6 @@ export interface CordonedNode {
   /** Set if Kobe also keeps the node out of the load balancers. */
   readonly isExcluded?: true
 }
-
-/** Returns the options that end a printed kubectl command, so that it reaches the run's cluster and not the current one. */
-export const clusterWords = ({ clusterOptions }: Pick<MaintainRequest, 'clusterOptions'>): string =>
-  clusterOptions.map((word) => ` ${asTyped(word)}`).join('')
 
 export function cordonedNodes(
   nodes: readonly Node[],

@@ -114,6 +114,10 @@ export const quotingRefusal = (message: string, why: string, fix: string, skip?:
 export const isRepeatable = ({ isScheduled, options }: MaintainRequest): boolean =>
   isScheduled || options.change !== undefined
 
+/** Returns the options that end a printed command, so that it reaches the run's cluster and not the current one. */
+export const clusterWords = ({ clusterOptions }: Pick<MaintainRequest, 'clusterOptions'>): string =>
+  clusterOptions.map((word) => ` ${asTyped(word)}`).join('')
+
 /** Returns the options that a decision about a single node needs. */
 export const resumeFlags = ({ inRound }: MaintainRequest): string =>
   inRound ? `--context ${asTyped(inRound.context)} --resume` : '--resume'

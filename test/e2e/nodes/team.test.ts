@@ -184,7 +184,7 @@ describe.runIf(needs('kubectl'))('a team', { timeout: 400_000 }, () => {
 
     world.release('worker-1')
     await expectEnd(cancel, 0, 'has ended', 'the next night goes on', 'kobe node freeze --context prod')
-    await expectEnd(run, 130, `cancelled by ${BOB}`, 'the next night goes on')
+    await expectEnd(run, 130, `cancelled by ${BOB}`, 'the next night goes on', 'kobe node freeze --')
     expect(world.ran()).toEqual(['worker-1'])
   })
 

@@ -8,6 +8,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import {
+  clusterWords,
   type Halt,
   howToRepeat,
   isRepeatable,
@@ -63,7 +64,7 @@ function nodesNotBack({ record, nodes }: Released): string[] {
 function howToGoOn(end: Released): string {
   const { request, record, nodes } = end
   const suspects = suspectsOf(record, nodes)
-  if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
+  if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(request, suspects, record)
   const leftOut = record.operation?.result?.leftOut?.filter(({ reason }) => reason !== NodeReason.WindowClosed) ?? []
   const notBack = nodesNotBack(end)
   const also = isRepeatable(request) ? `${resumeFlags(request)} with ` : ''
@@ -179,7 +180,9 @@ function interruption(end: Released): RunError {
   // The operation's own message only counts the steps of the nodes in progress.
   const last = someOf(nodes.flatMap((node) => (node.message ? `${node.name}: ${node.message}` : []))) || message
   const why = end.why ?? (last && `its last state was: ${withoutCodes(last)}`)
-  const nextNight = request.isScheduled ? '; the next night goes on, unless `kobe node freeze` holds it' : ''
+  const nextNight = request.isScheduled
+    ? `; the next night goes on, unless \`kobe node freeze${clusterWords(request)}\` holds it`
+    : ''
   const what = requests.cancel ? `cancelled ${describeIntervention(requests.cancel)}` : 'interrupted'
   const next = isUnfinished ? (repairOf(end)?.next ?? nextLineOf(end)) : undefined
   return new RunError('Interrupted', `the run was ${what}`, { why, fix: remedyOf(end) + nextNight, isUnfinished, next })
@@ -207,7 +210,7 @@ export function unreleasedError({ request, unreleased }: Pick<Released, 'request
   const message = `the cluster does not let Kobe remove its marks from ${someOf(namesOf(unreleased))}`
   return unfinished('Failed', message, {
     why: unreleased[0]?.why,
-    fix: `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`${line}\``,
+    fix: `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`${line}${clusterWords(request)}\``,
     reason: NodeReason.NodeWriteRefused,
   })
 }

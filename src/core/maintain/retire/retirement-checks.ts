@@ -8,7 +8,7 @@ import type { NodeSelector } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { named } from '../../nodes/state/problem.ts'
-import { invalid, type MaintainRequest, refusal } from '../maintain-request.ts'
+import { clusterWords, invalid, type MaintainRequest, refusal } from '../maintain-request.ts'
 import type { RunOptions } from '../record/record.ts'
 import { isFinished, isSkipped, oldPoolOf, type RunRecord } from '../record/record.ts'
 import { isChosen, isSubjectOf, isSuspectOfRun } from '../turns/node-changes.ts'
@@ -64,14 +64,18 @@ export function withStoredRetirement(request: MaintainRequest, { options }: RunR
   return { ...request, options: { ...request.options, retirement } }
 }
 
-export function howToReplaceSuspects(suspects: readonly string[], { options }: RunRecord): string {
+export function howToReplaceSuspects(
+  request: MaintainRequest,
+  suspects: readonly string[],
+  { options }: RunRecord,
+): string {
   const replacing = options.retirement?.replaces
-    ? `, and replace it with \`kobe node retire --replace ${suspects.map((name) => `--node ${name}`).join(' ')}\` and your command`
+    ? `, and replace it with \`kobe node retire --replace ${suspects.map((name) => `--node ${name}`).join(' ')}${clusterWords(request)}\` and your command`
     : ''
   return `repair and uncordon ${named(suspects)}, or delete that Node, and continue with --resume; or give up with --abort${replacing}`
 }
 
-export function refuseSuspects(record: RunRecord, nodes: readonly Node[]): void {
+export function refuseSuspects(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
   const suspects = namesOf(nodes.filter((node) => isSuspectOfRun(node) && !isChosenNode(record, node))).filter(
     (name) => !isSkipped(record, name),
   )
@@ -79,7 +83,7 @@ export function refuseSuspects(record: RunRecord, nodes: readonly Node[]): void 
     throw refusal(
       `moved pods have failed on ${named(suspects)}`,
       'they would probably fail on other nodes of that kind too',
-      howToReplaceSuspects(suspects, record),
+      howToReplaceSuspects(request, suspects, record),
     )
 }
 

@@ -14,7 +14,15 @@ import {
   withChangedCommand,
   withDigest,
 } from '../command/changed-command.ts'
-import { invalid, isRepeatable, type MaintainRequest, refusal, resumeFlags, unfinished } from '../maintain-request.ts'
+import {
+  clusterWords,
+  invalid,
+  isRepeatable,
+  type MaintainRequest,
+  refusal,
+  resumeFlags,
+  unfinished,
+} from '../maintain-request.ts'
 import {
   type CommandRecord,
   changeOf,
@@ -58,12 +66,13 @@ export interface Circumstances {
  * Throws if `kobe node maintain` finds an unfinished run of `kobe node retire`, or the reverse. Both commands use the
  * same record in the cluster, but neither can finish the other's run.
  */
-export function refuseOtherCommand({ verb }: MaintainRequest, stored: FoundRun | undefined): void {
-  if (stored?.record === undefined || verbOf(stored.record) === verb) return
+export function refuseOtherCommand(request: MaintainRequest, stored: FoundRun | undefined): void {
+  if (stored?.record === undefined || verbOf(stored.record) === request.verb) return
   const other = `kobe node ${verbOf(stored.record)}`
+  const line = (flag: string) => `\`${other} ${flag}${clusterWords(request)}\``
   throw unfinished('Refused', `this cluster has an unfinished run of \`${other}\``, {
     why: `it began at ${stored.record.startedAt}; ${stored.writer} worked on it last`,
-    fix: `it is not running: continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
+    fix: `it is not running: continue it with ${line('--resume')} or give it up with ${line('--abort')}`,
   })
 }
 
@@ -252,7 +261,7 @@ export function recordToResume(
 }
 
 function refuseBrokenNodes(request: MaintainRequest, record: RunRecord, nodes: readonly Node[]): void {
-  if (record.options.retirement) refuseSuspects(record, nodes)
+  if (record.options.retirement) refuseSuspects(request, record, nodes)
   const suspects = doubtedNodes(record, nodes).filter(
     (name) => !isSkipped(record, name) && nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
   )
