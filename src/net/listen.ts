@@ -9,7 +9,7 @@ export interface ListenAddress {
   /** Port 0 selects a free port. */
   readonly port: number
   /** Whether the selected port is stored, and must still be free at the next start. */
-  readonly keepsPort?: boolean
+  readonly keepsPort?: boolean | undefined
 }
 
 /**
