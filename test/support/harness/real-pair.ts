@@ -190,12 +190,12 @@ async function end(program: Running): Promise<void> {
 }
 
 /**
- * Returns two free ports, for programs that need explicit ones. They lie below the ranges from which the kernel and Kobe select ports. This
- * process listens on the next port until it exits, as a lock, so no other test is given the pair while the program starts or restarts.
+ * Returns two free ports, for programs that need explicit ones. They lie below those of the test clusters, of Kobe and of the kernel's choice.
+ * This process listens on the next port until it exits, as a lock, so no other test is given the pair while the program starts or restarts.
  */
 export async function freePorts(): Promise<[number, number]> {
   for (let attempt = 0; attempt < 100; attempt += 1) {
-    const port = 10_500 + 3 * randomInt(3166)
+    const port = 10_500 + 3 * randomInt(1833)
     const lock = (await listenOn(port + 2))?.unref()
     if (lock !== undefined && (await isFree(port)) && (await isFree(port + 1))) return [port, port + 1]
   }
