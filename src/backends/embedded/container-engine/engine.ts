@@ -65,9 +65,12 @@ export function commandOf({ name, host, certPath }: Engine, args: readonly strin
 export const remoteAddress = ({ host }: Engine): string | undefined =>
   host === undefined || host.startsWith('unix://') ? undefined : host.replace(/(\/\/[^:/@]*):[^/]*@/, '$1@')
 
-/** Returns the last line of an engine's stderr that is neither a warning nor a pointer to `--help`. */
+/** Matches empty lines, an engine's warnings and pointers to `--help`, and the warning of Node.js on a machine without system CAs. */
+const HARMLESS_LINE = /^\s*$|^WARN|^time=\S+ level=warning|--help'|to load OpenSSL certificates\.$/
+
+/** Returns the last line of an engine's stderr, or of a member's log, that can be the cause of a failure. */
 export const causeIn = (errors: string): string | undefined =>
-  errors.split('\n').findLast((line) => !/^\s*$|^WARN|^time=\S+ level=warning|--help'/.test(line))
+  errors.split('\n').findLast((line) => !HARMLESS_LINE.test(line))
 
 /**
  * Runs a command of the engine and returns its standard output.

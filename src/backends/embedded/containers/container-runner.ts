@@ -178,8 +178,9 @@ async function recordReady(
 
 async function describeEnd(folder: MemberFolder, record: LaunchedRecord): Promise<MemberObservation> {
   const log = (await readTextIfThere(join(folder.path, memberFile.log))) ?? ''
-  const cause = causeIn(log) ?? record.lastCrash?.message
-  const message = cause === undefined ? 'its container was stopped' : endMessage(cause, log, record)
+  // `lastCrash` says why Kobe itself stopped the container. The log's last line may then be about anything.
+  const cause = [record.lastCrash?.message, causeIn(log)].filter(Boolean).join('; the last line of its log: ')
+  const message = cause === '' ? 'its container was stopped' : endMessage(cause, log, record)
   return { liveness: 'Absent', failure: { launch: record.launch.id, code: 'ContainerEnded', message } }
 }
 
