@@ -13,14 +13,16 @@ import { startVirtualMachine, type VirtualMachine, VM_STEP_MS } from '../../supp
 import { needs } from '../../support/needs.ts'
 import { ok } from '../../support/run.ts'
 
+const JOB_MS = 2 * VM_STEP_MS
+
 describe.runIf(needs('docker', 'own-network', 'virtual-machine', 'vm-docker'))(
   'on cgroup v2',
-  { timeout: VM_STEP_MS },
+  { timeout: JOB_MS },
   () => {
     const cleanup = new AsyncDisposableStack()
     let machine: VirtualMachine
     const sh = (script: string) =>
-      machine.shell(`cd /work; export PATH=/work/bin:$PATH KOBE_KUBERNETES_MIRROR=/no-mirror\n${script}`)
+      machine.shell(`cd /work; export PATH=/work/bin:$PATH KOBE_KUBERNETES_MIRROR=/no-mirror\n${script}`, JOB_MS)
     const job = (flags: string, script: string) =>
       sh(`kobe with-lease --local --kubernetes default ${flags} --load shop:dev -- sh -ec '${script}'`)
 
@@ -34,14 +36,10 @@ describe.runIf(needs('docker', 'own-network', 'virtual-machine', 'vm-docker'))(
       for (const { file, lines } of blocksOf('docs/guides/run-your-image.md'))
         if (file) writeFileSync(join(work, file), lines.join('\n'))
       await ok('mke2fs', ['-q', '-t', 'ext4', '-d', work, join(path, 'disk'), '3G'])
-      machine = await startVirtualMachine(cleanup, [
-        '-smp',
-        '2',
-        '-m',
-        '6G',
-        '-drive',
-        `file=${path}/disk,format=raw,if=virtio`,
-      ])
+      machine = await startVirtualMachine(cleanup, {
+        hardware: ['-smp', '2', '-m', '6G', '-drive', `file=${path}/disk,format=raw,if=virtio`],
+        hasSlowClock: true,
+      })
       await machine.shell('mount --mkdir /dev/vdb /work; echo nameserver 10.0.2.15 > /etc/resolv.conf')
       await sh(`cp docker/usr/bin/docker docker/usr/sbin/docker{d,-proxy} /usr/bin
       systemd-run --service-type notify --property Delegate=yes dockerd --containerd /run/containerd/containerd.sock

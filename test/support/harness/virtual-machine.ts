@@ -20,17 +20,32 @@ export const OUTER_LOOPBACK = '10.0.2.2'
  */
 const FASTER_EMULATION = 'norandmaps tsc=reliable init_on_alloc=0 mitigations=off'
 
+/**
+ * Emulated programs run many times slower than real ones, and would reach their own timeouts. A kernel that takes its TSC for an
+ * 8 GHz one has a clock that runs two to four times slower.
+ */
+const SLOW_CLOCK = 'tsc_early_khz=8000000'
+
+interface MachineOptions {
+  /** Further options of QEMU. */
+  readonly hardware?: readonly string[]
+  /** Only for a machine that shares no timestamps with programs outside of it. */
+  readonly hasSlowClock?: boolean
+}
+
 export type VirtualMachine = Awaited<ReturnType<typeof startVirtualMachine>>
 
-/** `hardware` are further options of QEMU. */
-export async function startVirtualMachine(cleanup: AsyncDisposableStack, hardware: readonly string[] = []) {
+export async function startVirtualMachine(
+  cleanup: AsyncDisposableStack,
+  { hardware = [], hasSlowClock }: MachineOptions = {},
+) {
   if (Object.keys(networkInterfaces()).join() !== 'lo') throw new Error("the test must declare needs('own-network')")
   const [port] = await freePorts()
   const file = (name: string) => join(virtualMachineDir(), name)
   const qemu = start('qemu-system-x86_64', [
     ...['-accel', 'tcg', '-cpu', 'Nehalem', '-m', '3G', '-nographic', '-nodefaults', '-serial', 'stdio'],
     ...['-kernel', file('kernel'), '-initrd', file('initrd')],
-    ...['-append', `root=/dev/vda rw console=ttyS0 quiet ${FASTER_EMULATION}`],
+    ...['-append', `root=/dev/vda rw console=ttyS0 quiet ${FASTER_EMULATION} ${hasSlowClock ? SLOW_CLOCK : ''}`],
     ...['-drive', `file=${file('disk')},format=raw,if=virtio,snapshot=on`],
     ...['-nic', `user,model=virtio,hostfwd=tcp:127.0.0.1:${port}-10.0.2.15:2000`],
     ...hardware,
