@@ -149,9 +149,19 @@ async function measureIdle({ client }: VkobeLease, member: string) {
   const [hostBefore, guestBefore, busy] = await counters()
   await setTimeout(IDLE_MS)
   const [hostAfter, guestAfter, rested] = await counters()
-  const writes = hostAfter - hostBefore + guestAfter - guestBefore
-  return { seconds: IDLE_MS / 1000, writes, cpuMs: rested.cpuMs - busy.cpuMs, residentMiB: rested.residentMiB }
+  const written = { host: increases(hostBefore, hostAfter), guest: increases(guestBefore, guestAfter) }
+  const writes = [...written.host, ...written.guest].reduce((sum, { count }) => sum + count, 0)
+  const cpuMs = rested.cpuMs - busy.cpuMs
+  return { seconds: IDLE_MS / 1000, writes, written, cpuMs, residentMiB: rested.residentMiB }
 }
+
+/** The number of requests, by the series of the API server's metric, which names the verb and the resource. */
+type Writes = ReadonlyMap<string, number>
+
+const increases = (before: Writes, after: Writes): { series: string; count: number }[] =>
+  [...after]
+    .map(([series, count]) => ({ series, count: count - (before.get(series) ?? 0) }))
+    .filter(({ count }) => count !== 0)
 
 async function measurePods(guest: Pods, member: string) {
   const podStartMs = await compareStarts(await podsOf(world.client), guest)
@@ -237,10 +247,10 @@ async function syncerOf(member: string): Promise<{ cpuMs: number; residentMiB: n
 }
 
 /** Counts the requests of all clients, also those that change nothing, so it is an upper bound for the syncer's. */
-async function writesTo(client: KubeClient, kinds: RegExp): Promise<number> {
-  return String(await client.raw('GET', '/metrics'))
+async function writesTo(client: KubeClient, kinds: RegExp): Promise<Writes> {
+  const lines = String(await client.raw('GET', '/metrics'))
     .split('\n')
     .filter((line) => /^apiserver_request_total\{.*verb="(POST|PUT|PATCH|APPLY|DELETE)"/.test(line) && kinds.test(line))
     .filter((line) => !/subresource="(exec|token)"/.test(line))
-    .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
+  return new Map(lines.map((line) => [line.slice(0, line.lastIndexOf(' ')), Number(line.split(' ').at(-1))]))
 }
