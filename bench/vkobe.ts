@@ -158,10 +158,11 @@ async function measureIdle({ client }: VkobeLease, member: string) {
 /** The number of requests, by the series of the API server's metric, which names the verb and the resource. */
 type Writes = ReadonlyMap<string, number>
 
-const increases = (before: Writes, after: Writes): { series: string; count: number }[] =>
-  [...after]
+function increases(before: Writes, after: Writes): { series: string; count: number }[] {
+  return [...after]
     .map(([series, count]) => ({ series, count: count - (before.get(series) ?? 0) }))
     .filter(({ count }) => count !== 0)
+}
 
 async function measurePods(guest: Pods, member: string) {
   const podStartMs = await compareStarts(await podsOf(world.client), guest)
