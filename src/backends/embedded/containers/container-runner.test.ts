@@ -2,6 +2,7 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { aMemberRecord } from '../../../../test/support/fixtures/member-record.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
 import { createDetachedProcesses } from '../processes/detached-process.ts'
 import { openMemberFolder } from '../records/member-folder.ts'
@@ -12,18 +13,7 @@ const TIMEOUT = 'its process did not answer within 300 s of its start and is sto
 const NO_SYSTEM_CAS = 'Cannot open directory /etc/ssl/certs to load OpenSSL certificates.\n'
 
 const ENDED: LaunchedRecord = {
-  schema: 1,
-  name: 'pool-a-1',
-  uid: 'uid-1',
-  isolation: 'container',
-  storage: 'memory',
-  host: '127.0.0.1',
-  port: 0,
-  tokens: [],
-  desired: 'Running',
-  everReady: false,
-  crashes: 0,
-  nextStartAt: 0,
+  ...aMemberRecord({ isolation: 'container', storage: 'memory' }),
   launch: { id: 'launch-1', at: 0, process: { pid: process.pid, startTime: 'ended' } },
 }
 const TIMED_OUT: LaunchedRecord = { ...ENDED, lastCrash: { code: 'StartFailed', message: TIMEOUT } }

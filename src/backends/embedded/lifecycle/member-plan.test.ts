@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { MemberRecord } from '../records/member-record.ts'
+import { aMemberRecord as member } from '../../../../test/support/fixtures/member-record.ts'
 import {
   lastedAfterMs,
   type MemberObservation,
@@ -14,24 +14,6 @@ const identity = { pid: 12, startTime: 'boot:34' }
 const launch = { id: 'launch-1', at: now - 1000, process: identity }
 const ready = { launch: 'launch-1', process: identity, port: 4321 }
 const absent: MemberObservation = { liveness: 'Absent' }
-
-function member(changes: Partial<MemberRecord> = {}): MemberRecord {
-  return {
-    schema: 1,
-    name: 'pool-a-1',
-    uid: 'uid-1',
-    isolation: 'process',
-    storage: 'sqlite',
-    host: '127.0.0.1',
-    port: 0,
-    tokens: [],
-    desired: 'Running',
-    everReady: false,
-    crashes: 0,
-    nextStartAt: 0,
-    ...changes,
-  }
-}
 
 describe('starting', () => {
   test('a member without a launch is started', () => {

@@ -1,22 +1,9 @@
 import { DatabaseSync } from 'node:sqlite'
 import { expect, test } from 'vitest'
-import type { MemberRecord } from '../records/member-record.ts'
+import { aMemberRecord } from '../../../../test/support/fixtures/member-record.ts'
 import { describeStartFailure } from './start-failure.ts'
 
-const record: MemberRecord = {
-  schema: 1,
-  name: 'm',
-  uid: 'u',
-  isolation: 'process',
-  storage: 'sqlite',
-  host: '127.0.0.1',
-  port: 4000,
-  tokens: [],
-  desired: 'Running',
-  everReady: true,
-  crashes: 0,
-  nextStartAt: 0,
-}
+const record = aMemberRecord({ name: 'm', uid: 'u', port: 4000, everReady: true })
 
 const withCode = (code: string) => Object.assign(new Error('text of the system'), { code })
 

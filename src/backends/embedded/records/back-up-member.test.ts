@@ -3,25 +3,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { expect, onTestFinished, test } from 'vitest'
+import { aMemberRecord } from '../../../../test/support/fixtures/member-record.ts'
 import { backUpMember } from './back-up-member.ts'
 import { openMemberFolder } from './member-folder.ts'
-import type { MemberRecord } from './member-record.ts'
 
-const RECORD: MemberRecord = {
-  schema: 1,
+const RECORD = aMemberRecord({
   name: 'm',
   uid: 'u',
-  isolation: 'process',
-  storage: 'sqlite',
-  host: '127.0.0.1',
   port: 1,
-  tokens: [],
-  desired: 'Running',
   launch: { id: 'l', at: 1, process: { pid: 1, startTime: 't' } },
   everReady: true,
-  crashes: 0,
-  nextStartAt: 0,
-}
+})
 
 test('a database that is written and checkpointed meanwhile is copied whole, and the copy names no process', async () => {
   const from = mkdtempSync(join(tmpdir(), 'kobe-member-'))

@@ -2,24 +2,17 @@ import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { aMemberRecord } from '../../../../test/support/fixtures/member-record.ts'
 import { type MemberFolder, openMemberFolder } from './member-folder.ts'
 import { CorruptRecordError, type MemberRecord } from './member-record.ts'
 
 const pki = { caCert: 'a', caKey: 'b', servingCert: 'c', servingKey: 'd', adminCert: 'e', adminKey: 'f' }
-const record: MemberRecord = {
-  schema: 1,
+const record = aMemberRecord({
   name: 'm',
   uid: 'u',
-  isolation: 'process',
   storage: 'memory',
-  host: '127.0.0.1',
-  port: 0,
   tokens: [{ token: 'secret', user: 'a', groups: [] }],
-  desired: 'Running',
-  everReady: false,
-  crashes: 0,
-  nextStartAt: 0,
-}
+})
 
 let root: string
 let folder: MemberFolder
